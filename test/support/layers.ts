@@ -133,6 +133,8 @@ export const LAYERS: Record<string, readonly string[]> = {
     'src/config',
     'src/telemetry',
     'src/broker/embedded/mirror-target.ts',
+    'src/addons/registry/serde/schema-evidence.ts',
+    'src/addons/registry/serde/wire.ts',
   ],
   'src/net/rest': ['base', 'src/net'],
   'src/addons/rest-proxy': [

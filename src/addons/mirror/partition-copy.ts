@@ -49,8 +49,10 @@ export interface CopiedTopic {
   /** Returns the log start offset that the previous run left, if it is known. */
   previousStart(partition: number): number | undefined
   log(partition: number): MirroredLog | undefined
+  /** Returns why the batches must not be copied, if they must not. */
+  refusalOf(batches: readonly BatchView[]): string | undefined
   /** Called before each append. */
-  willAppend(partition: number, log: MirroredLog, batches?: readonly BatchView[]): void
+  willAppend(partition: number, log: MirroredLog): void
 }
 
 export interface CopyContext {
@@ -357,6 +359,8 @@ export class PartitionCopy {
     const end = this.#context.isOnce ? this.#targetOffset : Infinity
     const batches = fetched.filter(({ baseOffset }) => baseOffset < end)
     this.hasLaterTransactions ||= fetched.slice(batches.length).some((one) => one.isTransactional)
+    const refusal = batches.length > 0 ? this.topic.refusalOf(batches) : undefined
+    if (refusal !== undefined) return this.failed({ text: refusal, isPermanent: true })
     const isExhausted = isLast || batches.length < fetched.length
     const [first] = batches
     if (first !== undefined && first.baseOffset < log.end) {
@@ -372,7 +376,7 @@ export class PartitionCopy {
       this.#warnOfSlowPass()
     }
     if (first !== undefined) {
-      this.topic.willAppend(this.partition, log, batches)
+      this.topic.willAppend(this.partition, log)
       await log.append(batches)
     }
     const { copied, maxBytes } = this.#context

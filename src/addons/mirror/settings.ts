@@ -27,8 +27,14 @@ export const UNKNOWN_SETTINGS: CopiedSettings = {
   values: new Map([['retention.ms', '-1']]),
   leftOut: [],
   mayHaveGaps: true,
-  isLimited: true,
+  isLimited: false,
   deleteRetentionMs: 0,
+}
+
+/** Every schema registry compacts its topic. */
+export const UNKNOWN_SCHEMAS_SETTINGS: CopiedSettings = {
+  ...UNKNOWN_SETTINGS,
+  values: new Map([['cleanup.policy', 'compact']]),
 }
 
 /**
@@ -49,7 +55,9 @@ export function copiedSettings(described: Described | undefined): CopiedSettings
   const policy = values.get('cleanup.policy') ?? 'delete'
   const mayHaveGaps = policy.includes('compact')
   const isLimited = !mayHaveGaps || policy.includes('delete')
-  const retention =
-    values.get('delete.retention.ms') ?? topicKey('delete.retention.ms')!.defaultValue
-  return { values, leftOut, mayHaveGaps, isLimited, deleteRetentionMs: Number(retention) }
+  return { values, leftOut, mayHaveGaps, isLimited, deleteRetentionMs: deleteRetentionOf(values) }
+}
+
+export function deleteRetentionOf(values: ReadonlyMap<string, string>): number {
+  return Number(values.get('delete.retention.ms') ?? topicKey('delete.retention.ms')!.defaultValue)
 }

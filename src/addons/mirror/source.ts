@@ -11,7 +11,7 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { type ListedGroup, listGroups } from '../../client/admin.ts'
-import type { Client, ClusterMetadata } from '../../client/client.ts'
+import type { Client, ClusterMetadata, TopicMetadata } from '../../client/client.ts'
 import { describeTopicConfigs, type DescribedConfigs } from '../../client/configs.ts'
 import { type FetchPosition, sendFetch } from '../../client/fetch-request.ts'
 import { byTopic, formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
@@ -129,6 +129,16 @@ export class Source {
    */
   fetch(leader: number, wanted: readonly FetchPosition[]): ReturnType<typeof sendFetch> {
     return sendFetch(this.#client, leader, wanted, FETCH_LIMITS)
+  }
+
+  /** Whether ACLs forbid reading the topic. Without a leader, that is not known yet. */
+  async isReadDenied({ name, topicId, partitions }: TopicMetadata): Promise<boolean> {
+    const led = partitions.find(({ leaderId }) => leaderId >= 0)
+    if (led === undefined) return false
+    const wanted = [{ topic: name!, topicId, partition: led.partitionIndex, offset: 0 }]
+    const limits = { maxWaitMs: 0, maxBytes: 1, partitionMaxBytes: 1, committed: false }
+    const response = await sendFetch(this.#client, led.leaderId, wanted, limits)
+    return response.partitions[0]?.errorCode === errors.TOPIC_AUTHORIZATION_FAILED
   }
 
   /** Lists the groups of all brokers. Rejects if any broker does not respond. */

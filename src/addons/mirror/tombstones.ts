@@ -2,8 +2,8 @@
 // tombstone for at least delete.retention.ms. If a copy lags for longer and then finds records
 // removed by compaction, those records may have been tombstones for keys that the copy still has.
 //
-// The mirror uses the topic's current delete.retention.ms, or 0 if its user lacks the
-// DescribeConfigs permission.
+// The mirror uses the lowest delete.retention.ms that it has seen since the copy was up to date, or
+// 0 if its user lacks the DescribeConfigs permission.
 //
 // A mirror that may have missed a tombstone warns and copies the partition again. If copying itself
 // takes longer than delete.retention.ms, it only warns. It does not notice a setting that was

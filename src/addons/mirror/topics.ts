@@ -16,10 +16,17 @@ import { TopicTracker } from '../../client/topic-tracker.ts'
 import type { MirrorState, TopicState } from './state.ts'
 import { type CopiedTopic, type CopyContext, PartitionCopy } from './partition-copy.ts'
 import { rewindLocalGroups } from './rewind.ts'
-import { MissingSchemas } from './schemas.ts'
+import { isMirrored, MissingSchemas, SCHEMAS_TOPIC } from './schemas.ts'
 import type { Selection } from './selection.ts'
-import { type CopiedSettings, copiedSettings, UNKNOWN_SETTINGS } from './settings.ts'
+import {
+  type CopiedSettings,
+  copiedSettings,
+  deleteRetentionOf,
+  UNKNOWN_SCHEMAS_SETTINGS,
+  UNKNOWN_SETTINGS,
+} from './settings.ts'
 import type { Source } from './source.ts'
+import { mayHaveLostTombstones } from './tombstones.ts'
 
 export interface TopicsOptions extends CopyContext {
   readonly source: Source
@@ -28,6 +35,7 @@ export interface TopicsOptions extends CopyContext {
   readonly local: Client
   readonly memory: MirrorState
   readonly selection: Selection
+  readonly maxAgeMs: number
   readonly warnOnce: (line: string) => void
 }
 
@@ -50,11 +58,10 @@ export class MirroredTopics {
   readonly #options: TopicsOptions
   readonly #mirroredTopics = new Map<string, MirroredTopic>()
   readonly #tracker: TopicTracker
-  readonly #schemas: MissingSchemas
+  readonly #schemas = new MissingSchemas()
 
   constructor(options: TopicsOptions) {
     this.#tracker = new TopicTracker(options.clock)
-    this.#schemas = new MissingSchemas(options.warnOnce)
     this.#options = options
   }
 
@@ -91,9 +98,10 @@ export class MirroredTopics {
       (one): one is NamedTopic => one.name !== null && !one.isInternal,
     )
     const listedNames = listedTopics.map(({ name }) => name)
-    this.#schemas.checkTopics(listedNames, selection)
     const denied = await this.#findDenied(selection.unmatched(listedNames))
-    const selected = listedTopics.filter(({ name }) => selection.has(name))
+    const selected = listedTopics.filter(({ name }) => isMirrored(selection, name))
+    const schemas = selected.find(({ name }) => name === SCHEMAS_TOPIC)
+    const unreadable = await this.#whyUnreadable(schemas)
     const described = await source.settings(selected.map(({ name }) => name))
     const missing = await this.#forgetDeleted(new Set(selected.map(({ name }) => name)))
     this.awaited.clear()
@@ -104,17 +112,21 @@ export class MirroredTopics {
     for (const topic of selected) {
       const { name } = topic
       this.#tracker.forget(name)
+      if (topic === schemas && unreadable !== undefined && !selection.has(name)) continue
       const settings = described.get(name)
       const isDenied = settings?.errorCode === errors.TOPIC_AUTHORIZATION_FAILED
-      if (isDenied)
+      if (isDenied && selection.has(name))
         warnOnce(
           `Cannot copy the configuration of topic ${name}: the DescribeConfigs permission is ` +
             'missing on the source cluster',
         )
-      const known =
-        this.#mirroredTopics.get(name)?.settings ?? (isDenied ? UNKNOWN_SETTINGS : undefined)
+      const assumed = topic === schemas ? UNKNOWN_SCHEMAS_SETTINGS : UNKNOWN_SETTINGS
+      const known = this.#mirroredTopics.get(name)?.settings ?? (isDenied ? assumed : undefined)
       await this.#followOne(topic, copiedSettings(settings) ?? known)
     }
+    this.#schemas.cause = unreadable ?? this.leftOut.get(SCHEMAS_TOPIC)
+    // Unless the user has selected the schemas, only the topics that need them are a failure.
+    if (!selection.has(SCHEMAS_TOPIC)) this.leftOut.delete(SCHEMAS_TOPIC)
     // Save before the first append. New partitions have no leader, and so are not fetched, until
     // `findLeaders` runs below.
     memory.save()
@@ -122,6 +134,14 @@ export class MirroredTopics {
       if (!this.#mirroredTopics.has(name) && !this.awaited.has(name)) target.guarded.delete(name)
     }
     this.findLeaders(metadata)
+  }
+
+  /** Returns why the source's schemas cannot be read, unless the user has excluded them. */
+  async #whyUnreadable(schemas: NamedTopic | undefined): Promise<string | undefined> {
+    const { source, selection } = this.#options
+    if (selection.excludes(SCHEMAS_TOPIC)) return undefined
+    if (schemas === undefined) return 'the source does not have it, or an ACL hides it'
+    return (await source.isReadDenied(schemas)) ? 'the Read permission is missing' : undefined
   }
 
   /** Returns the unmatched patterns that are names of topics which ACLs hide. */
@@ -144,14 +164,25 @@ export class MirroredTopics {
       return
     }
     try {
+      this.#checkLimits(settings)
       const followed = this.#stillFollowed(topic) ?? (await this.#startMirroring(topic, settings))
       await this.#configure(followed, settings)
       await this.#addPartitions(followed, partitions.length)
     } catch (error) {
       if (!(error instanceof LocalTopicError)) throw error
       if (!this.#mirroredTopics.has(name)) this.leftOut.set(name, error.message)
-      this.#options.warnOnce(`Skipping topic ${name}: ${error.message}`)
+      if (this.#options.selection.has(name))
+        this.#options.warnOnce(`Skipping topic ${name}: ${error.message}`)
     }
+  }
+
+  #checkLimits(settings: CopiedSettings): void {
+    const { maxAgeMs, maxBytes } = this.#options
+    if (settings !== UNKNOWN_SETTINGS || (maxAgeMs === Infinity && maxBytes === Infinity)) return
+    throw new LocalTopicError(
+      'it may be compacted, in which case a limit would drop current keys. Grant the ' +
+        'DescribeConfigs permission, or omit --max-age and --max-size',
+    )
   }
 
   #stillFollowed(topic: NamedTopic): MirroredTopic | undefined {
@@ -169,7 +200,6 @@ export class MirroredTopics {
     const { name, topicId: sourceId } = topic
     const here = target.topic(name)
     const isUsed = here !== undefined && this.#hasLocalRecords(name, here)
-    if (isUsed) this.#schemas.checkLocalWrites(name, overwrites)
     if (isUsed && !overwrites) {
       const advice = 'use samsa mirror --overwrite to discard their records'
       throw new LocalTopicError(`local producers have written to it; ${advice}`)
@@ -181,6 +211,8 @@ export class MirroredTopics {
     if (isCopy && !isUsed)
       log.warn(`Copying topic ${name} again because it was recreated in the source cluster`)
     if (isUsed) log.warn(`Discarding the local records and committed offsets of topic ${name}`)
+    if (isUsed && name === SCHEMAS_TOPIC)
+      log.warn('Delete the records that use a locally registered schema, and produce them again')
     if (here !== undefined) check(await deleteTopics(local, [name]))
     const configs = Array.from(settings.values, ([key, value]) => ({ name: key, value }))
     const numPartitions = topic.partitions.length
@@ -261,8 +293,8 @@ export class MirroredTopics {
         const isFollowed = this.#mirroredTopics.get(name) === followed
         return isFollowed ? target.log(name, partition, remembered.localId) : undefined
       },
-      willAppend: (partition, { leaderEpoch }, batches = []) => {
-        this.#schemas.checkRecords(followed, batches)
+      refusalOf: (batches) => this.#schemas.refusalOf(followed, batches),
+      willAppend: (partition, { leaderEpoch }) => {
         if (remembered.epochs[partition] === leaderEpoch) return
         remembered.epochs[partition] = leaderEpoch
         memory.save()
@@ -282,6 +314,7 @@ export class MirroredTopics {
           'Samsa does not support its value',
       )
     const present = target.topic(resourceName)?.settings ?? settings.values
+    this.#distrustLaggingCopies(followed, deleteRetentionOf(present))
     const configs = [...new Set([...present.keys(), ...settings.values.keys()])]
       .filter((name) => present.get(name) !== settings.values.get(name))
       .map((name) => ({ name, value: settings.values.get(name) ?? null }))
@@ -289,6 +322,19 @@ export class MirroredTopics {
     const failure = firstErrorMessage([await alterTopicConfigs(local, resourceName, configs)])
     if (failure !== undefined)
       warnOnce(`Cannot update the configuration of topic ${resourceName}: ${failure}`)
+  }
+
+  /**
+   * If delete.retention.ms was raised, the former value may already have removed tombstones that a
+   * copy lacks. The local topic remembers that value until it is configured again.
+   */
+  #distrustLaggingCopies({ remembered, settings }: MirroredTopic, formerMs: number): void {
+    if (settings.deleteRetentionMs <= formerMs || remembered.currentAt === undefined) return
+    const { clock, memory } = this.#options
+    remembered.currentAt = remembered.currentAt.map((time) =>
+      mayHaveLostTombstones(time ?? undefined, clock.now(), formerMs) ? null : time,
+    )
+    memory.save()
   }
 
   async #addPartitions(followed: MirroredTopic, count: number): Promise<void> {
@@ -313,7 +359,7 @@ export class MirroredTopics {
   async #forgetDeleted(listedTopics: ReadonlySet<string>): Promise<string[]> {
     const { source, selection, memory, target, local, log, warnOnce } = this.#options
     const missed = [...memory.topics.keys()].filter(
-      (one) => selection.has(one) && !listedTopics.has(one),
+      (one) => isMirrored(selection, one) && !listedTopics.has(one),
     )
     if (missed.length === 0) return []
     const missing: string[] = []

@@ -1,6 +1,6 @@
-// Reports the records that an export has to leave out.
+// Reports the records that a seed cannot hold.
+import { StartFailure } from '../../../base/start-failure.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
-import { type CommandTarget, printedCommand } from '../../client/printed-command.ts'
 import { maxSizeOf } from './partitioning.ts'
 
 type Warn = (message: string) => void
@@ -18,31 +18,11 @@ export function warnOfKeyless(topic: string, skipped: number, warn: Warn): void 
   )
 }
 
-/** Warns and returns false if the record fits in a request only when it is compressed. */
-export function fitsRequest(topic: string, record: ConsumedRecord, warn: Warn): boolean {
-  if (maxSizeOf(record) <= MAX_RECORD_BYTES) return true
-  warn(
-    `Skipping the record at offset ${record.offset} of ${topic}-${record.partition}: it is too ` +
-      'large for a seed. Seeds are loaded uncompressed, and the default ' +
-      'socket.request.max.bytes is 100 MiB. After loading the seed, send the record with ' +
-      "'samsa produce --compression'.",
-  )
-  return false
-}
-
-/** `ends` must be read before `stableOffsets`, or new records would look like a transaction. */
-export function warnOfOpenTransactions(
-  topic: string,
-  ends: ReadonlyMap<number, number>,
-  stableOffsets: ReadonlyMap<number, number>,
-  { target, warn }: { readonly target: CommandTarget; readonly warn: Warn },
-): void {
-  const places = [...stableOffsets]
-    .filter(([partition, offset]) => offset < ends.get(partition)!)
-    .map(([partition, offset]) => `${topic}-${partition} from offset ${offset}`)
-  if (places.length === 0) return
-  warn(
-    `Skipping the records of ${places.join(', ')}: a transaction is open. Export again after it ` +
-      `has ended. Run '${printedCommand(target, 'transactions')}' to see open transactions.`,
+/** Throws StartFailure if the record fits in a request only when it is compressed. */
+export function checkSize(topic: string, record: ConsumedRecord): void {
+  if (maxSizeOf(record) <= MAX_RECORD_BYTES) return
+  throw new StartFailure(
+    `The record at offset ${record.offset} of ${topic}-${record.partition} exceeds the limit of ` +
+      `100 MiB for a seed. Pass --exclude ${topic} to export the other topics.`,
   )
 }

@@ -1,16 +1,9 @@
 // Finds and streams the newest committed records of each partition, without keeping them in memory.
 import { Codecs } from '../../../protocol/records/index.ts'
 import type { Client } from '../../client/client.ts'
-import {
-  consume,
-  type ConsumedRecord,
-  EARLIEST,
-  LAST_STABLE,
-  LATEST,
-  listOffsets,
-} from '../../client/consume.ts'
+import { consume, type ConsumedRecord, EARLIEST, listOffsets } from '../../client/consume.ts'
 import { tooLarge } from './export-files.ts'
-import { warnOfOpenTransactions } from './export-omissions.ts'
+import { stableEnds } from './export-transactions.ts'
 import { MAX_SEED_RECORDS } from './seed.ts'
 
 export interface ExportRange {
@@ -34,10 +27,8 @@ export async function newestRanges(
   warn: (message: string) => void,
 ): Promise<ExportRange[]> {
   const partitions = (await client.topic(topic)).partitions.map((_, partition) => partition)
+  const ends = await stableEnds(client, topic, partitions, warn)
   const starts = await listOffsets(client, topic, partitions, EARLIEST)
-  const latest = await listOffsets(client, topic, partitions, LATEST)
-  const ends = await listOffsets(client, topic, partitions, LAST_STABLE)
-  warnOfOpenTransactions(topic, latest, ends, { target: client.target, warn })
   const ranges: ExportRange[] = []
   for (const partition of partitions) {
     const start = starts.get(partition)!

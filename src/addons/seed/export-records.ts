@@ -4,6 +4,7 @@
 // a header moves to the start of the key or value.
 import type { ConsumedRecord } from '../../client/consume.ts'
 import { type DecodedField, formatRecordJson } from '../../client/record-json.ts'
+import type { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
 import { SCHEMA_HEADERS, schemaHeader, schemaKeyOf } from '../registry/serde/wire.ts'
 import type { SchemaExport } from './export-schemas.ts'
 
@@ -13,17 +14,17 @@ const LONG_BYTES = 8
 type Part = (typeof PARTS)[number]
 
 /**
- * Returns one line per record. Keys and values that cannot be decoded are kept as bytes, and
- * `undecoded` counts such values.
+ * Returns one line per record. Keys and values that cannot be decoded are kept as bytes, and are
+ * added to `undecoded`.
  */
 export async function recordLines(
   { name: topic, hasSubject }: { name: string; hasSubject: Readonly<Record<Part, boolean>> },
   records: readonly ConsumedRecord[],
   schemas: SchemaExport | undefined,
   hasLongs: (part: Part) => Promise<boolean>,
-): Promise<{ readonly lines: string[]; readonly undecoded: number }> {
+  undecoded: SchemaEvidence,
+): Promise<string[]> {
   const lines: string[] = []
-  let undecoded = 0
   for (const record of records) {
     const { partition, timestamp, key, value } = record
     let { headers } = record
@@ -44,13 +45,13 @@ export async function recordLines(
         headers = headers.filter((each) => each.key !== SCHEMA_HEADERS[part])
         continue
       }
-      if (hasId && part === 'value') undecoded++
+      undecoded.add(part, bytes, header)
       // Seeding would encode text with the topic's schema, but it never encodes base64.
       if (hasSubject[part]) decoded[part] = { json: base64Of(bytes) }
     }
     lines.push(`${formatRecordJson({ partition, timestamp, key, value, headers, decoded })}\n`)
   }
-  return { lines, undecoded }
+  return lines
 }
 
 /**
@@ -79,25 +80,9 @@ export async function guessLongs(
       ? `${topic}: only some 8-byte ${part}s match a schema, so they are probably numbers. ` +
           'All were exported as raw bytes.'
       : `${topic}: the 8-byte ${part}s match a schema, and were exported with it. If they are ` +
-          'numbers, seeding changes them: run samsa export without --schema-registry for it.',
+          'numbers, seeding changes them: run samsa export with --raw for it.',
   )
   return hasLongs
-}
-
-export function warnOfUndecoded(
-  topic: string,
-  undecoded: number,
-  schemas: SchemaExport | undefined,
-  warn: (message: string) => void,
-): void {
-  if (undecoded === 0) return
-  const why =
-    schemas === undefined
-      ? 'Use samsa export --schema-registry to export these values with their schemas'
-      : 'The registry has no schema that can decode these values'
-  warn(
-    `${topic}: values that seem to have a schema ID were exported as raw bytes (count: ${undecoded}). ${why}.`,
-  )
 }
 
 function base64Of(bytes: Uint8Array): string {

@@ -1,6 +1,7 @@
 // Reads topics, records, group offsets, schemas and ACLs from a cluster, and writes the files of a
 // seed folder. The result depends neither on offsets nor on schema IDs, which seeding changes.
 import { binarySearch } from '../../../base/arrays.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
@@ -11,12 +12,13 @@ import { describeTopicConfigs } from '../../client/configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { validateTopicConfig } from '../../config/topic.ts'
 import type { RegistryClient } from '../registry/serde/index.ts'
+import { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
 import { exportAcls } from './export-acls.ts'
 import { type AppendToFile, ExportedFiles } from './export-files.ts'
 import { raisedLimits } from './export-limits.ts'
 import { type ExportRange, newestRanges, recordsIn } from './export-ranges.ts'
-import { guessLongs, recordLines, warnOfUndecoded } from './export-records.ts'
-import { fitsRequest, warnOfKeyless } from './export-omissions.ts'
+import { guessLongs, recordLines } from './export-records.ts'
+import { checkSize, warnOfKeyless } from './export-omissions.ts'
 import { SchemaExport } from './export-schemas.ts'
 import { MARKER_GROUP } from './markers.ts'
 import { MANIFEST } from './seed.ts'
@@ -24,9 +26,11 @@ import { MANIFEST } from './seed.ts'
 export interface ExportOptions {
   /** The names of the topics to export. */
   readonly topics: readonly string[]
-  /** The number of records to export from the end of each partition. */
+  /** The number of records to export from the end of each partition, or Infinity. */
   readonly maxRecords: number
   readonly registry: RegistryClient | undefined
+  /** Whether records may keep schema IDs without their schemas. */
+  readonly isRaw?: boolean
   readonly append: AppendToFile
   readonly warn: (message: string) => void
   /** Called after each topic has been read. */
@@ -64,7 +68,7 @@ export async function exportSeed(client: Client, options: ExportOptions): Promis
     }
     const positions = ranges.map((range) => positionsIn(range, committed))
     const topic = { name, config, ranges, hasSubject, positions }
-    const records = await writeRecords(topic, { client, files, schemas, warn: options.warn })
+    const records = await writeRecords(topic, { ...options, client, files, schemas })
     topics.set(name, {
       partitions: ranges.length,
       ...(config.size > 0 && { config: sortedByKey(config) }),
@@ -107,7 +111,7 @@ interface SourceTopic {
   readonly positions: readonly (readonly GroupPosition[])[]
 }
 
-interface RunningExport extends Pick<ExportOptions, 'warn'> {
+interface RunningExport extends Pick<ExportOptions, 'warn' | 'isRaw'> {
   readonly client: Client
   readonly files: ExportedFiles
   readonly schemas: SchemaExport | undefined
@@ -116,7 +120,7 @@ interface RunningExport extends Pick<ExportOptions, 'warn'> {
 /** Returns the number of records. Updates the topic's `config` and `positions` to match them. */
 async function writeRecords(
   { name, config, ranges, hasSubject, positions }: SourceTopic,
-  { client, files, schemas, warn }: RunningExport,
+  { client, files, schemas, warn, isRaw }: RunningExport,
 ): Promise<number> {
   const needsKey = String(config.get('cleanup.policy') ?? '').includes('compact')
   const raised = new Set<string>()
@@ -126,21 +130,20 @@ async function writeRecords(
     (guesses[part] ??= guessLongs(name, part, readAll(), schemas!))
   let count = 0
   let keyless = 0
-  let undecoded = 0
+  const undecoded = new SchemaEvidence()
   for (const range of ranges) {
     for await (const read of recordsIn(client, range)) {
-      const fitting = read.filter((record) => fitsRequest(name, record, warn))
-      const records = fitting.filter(({ key }) => key !== null || !needsKey)
+      for (const record of read) checkSize(name, record)
+      const records = read.filter(({ key }) => key !== null || !needsKey)
       for (const [key, value] of raisedLimits(config, records, client.clock.now())) {
         config.set(key, value)
         raised.add(key)
       }
-      const formatted = await recordLines({ name, hasSubject }, records, schemas, hasLongs)
-      files.addLines(name, formatted.lines)
+      const topic = { name, hasSubject }
+      files.addLines(name, await recordLines(topic, records, schemas, hasLongs, undecoded))
       advance(positions[range.partition]!, records)
       count += records.length
-      keyless += fitting.length - records.length
-      undecoded += formatted.undecoded
+      keyless += read.length - records.length
     }
   }
   warnOfKeyless(name, keyless, warn)
@@ -150,7 +153,17 @@ async function writeRecords(
         'otherwise reject some of its exported records.',
     )
   }
-  warnOfUndecoded(name, undecoded, schemas, warn)
+  if (undecoded.part === undefined || isRaw) return count
+  if (schemas === undefined) {
+    throw new StartFailure(
+      `Nothing was exported, because the ${undecoded.part}s of topic ${name} have schema IDs. ` +
+        'Pass --schema-registry URL to export their schemas too, or --raw to export only the bytes.',
+    )
+  }
+  warn(
+    `${name}: the registry cannot decode some ${undecoded.part}s that seem to have a schema ID, ` +
+      'so they were exported as raw bytes.',
+  )
   return count
 }
 

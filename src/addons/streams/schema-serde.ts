@@ -11,8 +11,8 @@ export interface SchemaSerdeOptions<T> {
   /** The subject name, such as `orders-value`. */
   readonly subject: string
   /**
-   * The schema for writing values. With Avro and Protobuf it is also the reader schema. Default: the
-   * subject's latest schema for writing, and each record's own schema for reading.
+   * The schema for writing values. With Avro and Protobuf it is also the reader schema. Default:
+   * the subject's latest schema for writing, and each record's own schema for reading.
    */
   readonly schema?: string
   /** The format of `schema`. Default: 'AVRO'. */

@@ -16,11 +16,10 @@ import type { CommandContext } from '../shared/context.ts'
 import { notice } from '../shared/notice.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, listAdvice, withClient } from '../shared/connection.ts'
+import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { shellWord, withProgramName } from '../shared/hints.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
 import { StagingFolder } from './staging-folder.ts'
-
-const DEFAULT_MAX_RECORDS = 1000
 
 export const exportDeclaration = {
   name: 'export',
@@ -49,12 +48,18 @@ export const exportDeclaration = {
       type: 'string',
       short: 'n',
       value: 'N',
-      doc: `Export the newest N records of each partition (default: ${DEFAULT_MAX_RECORDS})`,
+      doc: 'Export only the newest N records of each partition (default: all records)',
     },
     'schema-registry': {
       type: 'string',
       value: 'URL',
-      doc: 'Export schemas from this registry, and write schema-encoded records as JSON',
+      doc:
+        'Export schemas from this registry, and write schema-encoded records as JSON (default: ' +
+        "the registry of the project's broker)",
+    },
+    raw: {
+      type: 'boolean',
+      doc: 'Export the bytes of schema-encoded records without their schemas',
     },
     json: { type: 'boolean', doc: 'Print the summary of each exported topic as one line of JSON' },
   },
@@ -73,8 +78,10 @@ export async function runExport(
 ): Promise<number> {
   const { options, operands } = parseArguments(exportDeclaration, words)
   const directory = operands[0]!
-  const { max = String(DEFAULT_MAX_RECORDS) } = options
-  if (!/^\d{1,15}$/.test(max)) {
+  const { max } = options
+  if (options.raw && options['schema-registry'] !== undefined)
+    throw usageFailure('Pass either --raw or --schema-registry.')
+  if (max !== undefined && !/^\d{1,15}$/.test(max)) {
     throw usageFailure(`Invalid value '${max}' for --max: expected a non-negative integer.`)
   }
   inDirectory(directory, () => checkEmpty(context, directory))
@@ -87,8 +94,9 @@ export async function runExport(
   const exporting = withClient(connected, options['bootstrap-server'], async (client) =>
     exportSeed(client, {
       topics: await selectTopics(context, client, options),
-      maxRecords: Number(max),
-      registry: await registryOf(context, options['schema-registry']),
+      maxRecords: Number(max ?? Infinity),
+      isRaw: options.raw,
+      registry: await registryOf(context, options),
       append: (path, text) => {
         if (signal === undefined) inDirectory(directory, () => staging.append(path, text))
       },
@@ -184,8 +192,10 @@ async function selectTopics(
 
 async function registryOf(
   context: CommandContext,
-  url: string | undefined,
+  options: Options,
 ): Promise<RegistryClient | undefined> {
+  if (options.raw) return undefined
+  const url = options['schema-registry'] ?? (await ownRegistryUrl(context, options))
   if (url === undefined) return undefined
   const formats = await import('../../addons/registry/bundled-formats.ts')
   return new formats.RegistryClient({ url, network: await context.network(), clock: context.clock })

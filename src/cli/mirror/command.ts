@@ -11,6 +11,7 @@ import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-fa
 import { rejectUnsupported } from '../../config/supported.ts'
 import { MirrorState } from '../../addons/mirror/state.ts'
 import { Mirror, type MirrorConfig } from '../../addons/mirror/mirror.ts'
+import { isMirrored } from '../../addons/mirror/schemas.ts'
 import { Source } from '../../addons/mirror/source.ts'
 import { createLogger, type Logger } from '../../../base/logger.ts'
 import { parseArguments } from '../shared/arguments.ts'
@@ -117,7 +118,7 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
     // has contacted the source.
     created = new MirrorTarget(parts)
     for (const name of memory.topics.keys())
-      if (mirrorConfig.topics.has(name)) created.guarded.add(name)
+      if (isMirrored(mirrorConfig.topics, name)) created.guarded.add(name)
   })
   context.limitLog?.({ hasResults: true })
   const log = logOf(context, config)

@@ -31,7 +31,9 @@ export const mirrorDeclaration = {
       short: 't',
       multiple: true,
       value: 'PATTERN',
-      doc: 'Copy only matching topics, where * matches any text (repeatable, default: all topics)',
+      doc:
+        'Copy only matching topics and _schemas, where * matches any text (repeatable, default: ' +
+        'all topics)',
     },
     exclude: {
       type: 'string',

@@ -322,6 +322,23 @@ describe('tombstones that the source has removed', () => {
     },
   )
 
+  test.each([true, false])(
+    'a raised delete.retention.ms causes a new copy only after a long pause: %s',
+    async (isLong) => {
+      const { bench, there, write, compact, cleanTombstones, expectSameLog } =
+        await compactedSource(isLong ? 1000 : HOUR)
+      await bench.once()
+      write(['deleted', null], ['new', 'x'], ['new', 'y'])
+      await (isLong ? cleanTombstones() : compact())
+      const configs = [{ name: 'delete.retention.ms', value: `${24 * HOUR}`, configOperation: 0 }]
+      const resources = [{ resourceType: 2, resourceName: 'table', configs }]
+      there.sendRequest(IncrementalAlterConfigs, 1, { resources, validateOnly: false })
+      const run = await bench.once()
+      expect([run.outcome, run.printed().includes('copied again')]).toEqual([0, isLong])
+      if (isLong) await expectSameLog()
+    },
+  )
+
   test('the partition is copied again if they were removed while fetches were failing', async () => {
     const { bench, hooks, write, cleanTombstones, expectSameLog } = await compactedSource(1000)
     const run = await bench.follow()

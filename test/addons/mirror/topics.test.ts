@@ -233,6 +233,11 @@ test('reports an unauthorized topic, and copies a topic whose configuration is u
   )
   expect(run.printed()).toContain('Copied: 1 topic, 1 record')
   expect(settingsOf(bench, 'open')).toEqual({ 'retention.ms': '-1' })
+  for (const limit of ['--max-age=2h', '--max-size=1MB']) {
+    expect((await bench.once('--topic', 'open', limit)).outcome).toMatch(
+      /^Skipping topic open: it may be compacted.*DescribeConfigs/,
+    )
+  }
 })
 
 test('survives and reports a source outage, while a single run gives up', async () => {

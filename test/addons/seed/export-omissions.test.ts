@@ -1,8 +1,8 @@
-// An export reports the records that it leaves out, and the result loads.
-import { expect, test } from 'vitest'
+// An export has every record that a seed can hold, or fails, and the result loads.
+import { expect, test, vi } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { fitsRequest } from '../../../src/addons/seed/export-omissions.ts'
+import { checkSize } from '../../../src/addons/seed/export-omissions.ts'
 import { newestRanges, recordsIn } from '../../../src/addons/seed/export-ranges.ts'
 import { type ConsumedRecord, produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { alterTopicConfigs } from '../../../src/client/configs.ts'
@@ -13,13 +13,14 @@ async function startSource(records: readonly object[], more = '') {
   const source = await startTarget()
   const manifest = `topics: { t: { records: t.jsonl } }\n${more}`
   await source.apply(await load({ 'seed.yaml': manifest, 't.jsonl': lines(records) }))
-  const exportAndLoad = async () => {
+  const exportAndLoad = async (options = {}) => {
     const files = await exportFiles(source.client, {
       topics: ['t'],
-      maxRecords: 100,
+      maxRecords: Infinity,
       registry: undefined,
       warn: (message) => source.warnings.push(message),
       exported: () => undefined,
+      ...options,
     })
     const seed = await load(Object.fromEntries(files))
     return { seed, values: seed.topics[0].data.records.map(({ value }) => text(value)) }
@@ -39,15 +40,58 @@ test('skips records without a key in a topic that became compacted', async () =>
   expect(warnings).toEqual([expect.stringMatching(/1 record without a key.*cleanup.policy/)])
 })
 
-test('reports the records that an open transaction hides', async () => {
-  const { client, warnings, exportAndLoad } = await startSource([{ value: 'a' }])
+async function withOpenTransaction() {
+  const source = await startSource([{ value: 'a' }])
+  const { client } = source
   const recordOf = (value: string) => ({ key: null, value: Buffer.from(value), timestamp: NOW })
   const producer = await TransactionalProducer.open({ client, transactionalId: 'tx' })
   await new Promise((resolve) => producer.send('t', recordOf('b'), resolve))
   await produce(client, 't', [recordOf('c')])
-  expect((await exportAndLoad()).values).toEqual(['a'])
+  return { ...source, producer }
+}
+
+test('waits for an open transaction', async () => {
+  const { client, producer, exportAndLoad } = await withOpenTransaction()
+  vi.spyOn(client, 'sleep').mockImplementationOnce(() => producer.commit())
+  expect((await exportAndLoad()).values).toEqual(['a', 'b', 'c'])
   await producer.close()
-  expect(warnings).toEqual([expect.stringMatching(/t-0 from offset 1.*transaction is open/)])
+})
+
+test('fails and names a transaction that stays open for a minute', async () => {
+  const { client, producer, warnings } = await withOpenTransaction()
+  let now = 0
+  const stub = new Proxy(client, {
+    get(_, name) {
+      if (name === 'clock') return { monotonic: () => now }
+      if (name === 'sleep') return async () => void (now += 20_000)
+      return typeof client[name] === 'function' ? client[name].bind(client) : client[name]
+    },
+  })
+  await expect(newestRanges(stub, 't', Infinity, (line) => warnings.push(line))).rejects.toThrow(
+    'open for a minute in t-0 from offset 1 (transactional.id tx)',
+  )
+  expect(warnings).toEqual([expect.stringContaining('Waiting up to a minute')])
+  await producer.close()
+})
+
+const hex = (digits: string) => ({ base64: Buffer.from(digits, 'hex').toString('base64') })
+
+test.each(['key', 'value'])('a %s with a schema ID needs a registry, or isRaw', async (part) => {
+  const records = [{ value: 'plain' }, { value: 'x', [part]: hex('000000000702') }]
+  const { warnings, exportAndLoad } = await startSource(records)
+  await expect(exportAndLoad()).rejects.toThrow(`the ${part}s of topic t have schema IDs`)
+  expect((await exportAndLoad({ isRaw: true })).values).toHaveLength(2)
+  expect(warnings).toEqual([])
+})
+
+test.each([
+  ['longs', ['0000000000000007', '0000018f00000007']],
+  ['integers', ['00000007']],
+  ['hashes', ['0000a1b2c3d4e5f6a7', '00f1a1b2c3d4e5f6a7', '0017a1b2c3d4e5f6a7']],
+])('%s are no evidence of a schema', async (_, values) => {
+  const { warnings, exportAndLoad } = await startSource(values.map((one) => ({ value: hex(one) })))
+  expect((await exportAndLoad()).values).toHaveLength(values.length)
+  expect(warnings).toEqual([])
 })
 
 fullTest('keeps a record that fitted only because it was compressed', async () => {
@@ -59,7 +103,7 @@ fullTest('keeps a record that fitted only because it was compressed', async () =
   expect((await copy.records('t')).map(({ value }) => value.length)).toEqual([1, 1_500_000])
 })
 
-test('skips a record that is too large for a request once it is decompressed', () => {
+test('refuses a record that is too large for a request once it is decompressed', () => {
   const value = new Uint8Array(100 * 1024 * 1024)
   const record = {
     partition: 0,
@@ -68,10 +112,7 @@ test('skips a record that is too large for a request once it is decompressed', (
     value,
     headers: [],
   } as Partial<ConsumedRecord>
-  const warnings: string[] = []
-  const warn = (message: string) => void warnings.push(message)
-  expect(fitsRequest('t', record as ConsumedRecord, warn)).toBe(false)
-  expect(warnings).toEqual([expect.stringMatching(/offset 7 of t-0.*socket.request.max.bytes/)])
+  expect(() => checkSize('t', record as ConsumedRecord)).toThrow(/offset 7 of t-0.*--exclude t/)
 })
 
 test('keeps the newest records if older ones are deleted during the export', async () => {

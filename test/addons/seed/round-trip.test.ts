@@ -1,4 +1,4 @@
-// Each way to copy a record keeps its meaning, or names the difference.
+// Each way to copy a record keeps its meaning, or refuses the record.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
@@ -14,7 +14,6 @@ import { TransactionalProducer } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
 import { seedsOf } from '../../support/seeds.ts'
-import { captureWarnings } from '../../testing/capture-warnings.ts'
 import { avro, exportFiles, lines, load, NOW, startTarget } from './harness.ts'
 import { type Choose, FORMATS } from './schema-histories.ts'
 
@@ -22,17 +21,9 @@ const GUIDE = readFileSync(new URL('../../../docs/guides/terminal.md', import.me
 const [, CONSUME, PRODUCE] = /^samsa consume (.*) \| samsa produce (.*)$/m.exec(GUIDE)
 const SUBJECT = 'orders-value'
 
-/** The warning that must name a change in each part of a record. Other parts never change. */
-const WARNINGS = {
-  price: /truncated/,
-  at: /truncated/,
-  note: /UTF-8|note is read as/,
-  message: /type Refunded/,
-  tip: /tip is dropped/,
-  coupon: /record's schema lacks/,
-  untyped: /stays a string/,
-}
-const MAX_TRUNCATION = { price: 99, at: 999 }
+/** The causes for which a job stops, because it would change a record. */
+const REFUSALS =
+  /^Order\.(price|at|note) must be|not valid UTF-8|note has the type|has the type Refunded/
 
 test.each(seedsOf(1, 30, 9))('copies keep the meaning of history %i', async (seed) => {
   const history = await generate(seed)
@@ -174,7 +165,6 @@ async function checkCommand({ source, records }) {
 
 /** Passes the values from one serde to another, as a job that only filters does. */
 async function checkJob({ choose, registry, versions, records }) {
-  const warnings = captureWarnings()
   const schema = choose(undefined, choose(...versions).schema)
   const options = {
     subject: schema ? 'job-value' : SUBJECT,
@@ -190,17 +180,15 @@ async function checkJob({ choose, registry, versions, records }) {
     try {
       copy = Buffer.from(output.serialize(input.deserialize(value)))
     } catch (error) {
-      // Without a reader schema, Avro rejects a value that the latest version cannot hold.
-      assert(!schema && /^Order\.(price|at|note) must be/.test(error.message), error)
+      assert.match(error.message, REFUSALS)
       continue
     }
     const before = version.read(value.subarray(5))
     const after = versions.find(({ id }) => id === copy[4]).read(copy.subarray(5))
-    for (const part of Object.keys(before).filter((each) => before[each] !== after[each])) {
-      assert(WARNINGS[part]?.test(warnings.join()), `${part} has changed in silence`)
-      if (part in MAX_TRUNCATION)
-        assert(Math.abs(before[part] - after[part]) <= MAX_TRUNCATION[part])
-    }
+    // The schema of the copy may lack a field, which is then kept under its number.
+    const kept = version.read(copy.subarray(5))
+    for (const part of Object.keys(before))
+      assert([after[part], kept[part]].includes(before[part]), `${part} has changed`)
   }
 }
 

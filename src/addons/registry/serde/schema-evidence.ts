@@ -1,0 +1,30 @@
+// Decides without a registry whether a topic's records carry schema IDs. A copy of such records
+// needs their schemas, because another registry gives the same IDs to other schemas.
+
+type Part = 'key' | 'value'
+
+const PREFIX_BYTES = 5
+const LONG_BYTES = 8
+
+export class SchemaEvidence {
+  /** Other binary data can start like an ID, so the fields that start with a zero byte vote. */
+  readonly #votes = { key: 0, value: 0 }
+
+  /** Returns the part of the records that has schema IDs, if the records so far show one. */
+  get part(): Part | undefined {
+    if (this.#votes.value > 0) return 'value'
+    return this.#votes.key > 0 ? 'key' : undefined
+  }
+
+  /** `header` is the record's schema ID header for that part. */
+  add(part: Part, bytes: Uint8Array | null, header: Uint8Array | undefined): void {
+    this.#votes[part] += header === undefined ? voteOf(bytes) : 1
+  }
+}
+
+function voteOf(bytes: Uint8Array | null): -1 | 0 | 1 {
+  // Eight bytes are more likely a long, such as a count.
+  if (bytes?.[0] !== 0 || bytes.length <= PREFIX_BYTES || bytes.length === LONG_BYTES) return 0
+  // No registry has an ID of 0, or of 2^24 and more.
+  return bytes[1] === 0 && (bytes[2]! | bytes[3]! | bytes[4]!) !== 0 ? 1 : -1
+}
