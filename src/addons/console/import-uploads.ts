@@ -4,7 +4,7 @@ import type { Random } from '../../../base/random.ts'
 import { ConsoleError } from './errors.ts'
 import type { ParsedImport } from './import-contract.ts'
 
-export type ChunkParser = (chunk: Buffer, isLast: boolean) => Omit<ParsedImport, 'next'>
+export type ChunkParser = (chunk: Buffer, isLast: boolean) => Promise<Omit<ParsedImport, 'next'>>
 
 /**
  * A closed page abandons its upload, so the one that has waited longest makes room for a new one.

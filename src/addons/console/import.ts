@@ -1,7 +1,7 @@
 // Parses an import file with the reader that seeds and `samsa produce` use. The page writes the
 // returned records in separate requests.
 import { describeTopicConfigs } from '../../client/configs.ts'
-import { type Warn, warningOnce } from '../record-files/entry.ts'
+import type { Warn } from '../record-files/entry.ts'
 import { negativeTimeMessage, ImportFormatError, withoutLine } from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'
 import { parseForm } from '../record-files/form.ts'
@@ -16,6 +16,7 @@ import type {
   ParsedImport,
   ParseImportRequest,
 } from './import-contract.ts'
+import { type Encode, importEncoder } from './import-schemas.ts'
 import type { ChunkParser } from './import-uploads.ts'
 import { contentOf } from './previews.ts'
 
@@ -32,8 +33,12 @@ export async function parseImport(
   const parse =
     typeof file === 'string'
       ? session.uploads.take(file)
-      : chunkParser(await readOptionsOf(session, file), session.options.clock.now())
-  const parsed = parse(Buffer.from(base64, 'base64'), isLast)
+      : chunkParser(
+          await readOptionsOf(session, file),
+          session.options.clock.now(),
+          importEncoder(session.schemas, file.topic),
+        )
+  const parsed = await parse(Buffer.from(base64, 'base64'), isLast)
   const isDone = parsed.failure !== undefined || (isLast && !parsed.hasMore)
   return { ...parsed, next: isDone ? '' : session.uploads.keep(parse) }
 }
@@ -58,13 +63,16 @@ async function readOptionsOf(
   }
 }
 
-function chunkParser(options: Omit<ReadOptions, 'warn'>, nowMs: number): ChunkParser {
+function chunkParser(
+  options: Omit<ReadOptions, 'warn'>,
+  nowMs: number,
+  encode: Encode,
+): ChunkParser {
   const notices: string[] = []
   const warn: Warn = (message, line) => notices.push(`Line ${line}: ${message}`)
-  const warnOnce = warningOnce(warn)
   const read = fileReader({ ...options, warn })
   let entries: Iterator<FileRecord | ImportFormatError, void> | undefined
-  function* nextRecords(): Generator<ImportedRecord> {
+  function* nextRecords(): Generator<FileRecord> {
     for (
       let count = 0, bytes = 0;
       count < MAX_RESPONSE_RECORDS && bytes < MAX_RESPONSE_BYTES;
@@ -75,16 +83,20 @@ function chunkParser(options: Omit<ReadOptions, 'warn'>, nowMs: number): ChunkPa
       const entry = step.value
       if (entry instanceof ImportFormatError) throw entry
       bytes += entry.value.bytes?.length ?? 0
-      yield importedRecord(entry, nowMs, warnOnce)
+      yield entry
     }
   }
-  return (chunk, isLast) => {
+  return async (chunk, isLast) => {
     if (entries !== undefined && chunk.length > 0) {
       throw new ConsoleError('The previous chunk has more records. Send an empty chunk first.', 400)
     }
     entries ??= read(chunk, isLast)[Symbol.iterator]()
     try {
-      const records = [...nextRecords()]
+      const records: ImportedRecord[] = []
+      for (const entry of nextRecords()) {
+        const isDecoded = entry.key.isDecoded || entry.value.isDecoded
+        records.push(importedRecord(isDecoded ? await encode(entry) : entry, nowMs))
+      }
       return { records, notices: notices.splice(0), hasMore: entries !== undefined }
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
@@ -95,18 +107,11 @@ function chunkParser(options: Omit<ReadOptions, 'warn'>, nowMs: number): ChunkPa
   }
 }
 
-function importedRecord(entry: FileRecord, nowMs: number, warn: Warn): ImportedRecord {
+function importedRecord(entry: FileRecord, nowMs: number): ImportedRecord {
   const { line, key, value, headers, partition, isRelative } = entry
   const timestamp = entry.timestamp + (isRelative ? nowMs : 0)
   if (timestamp < 0)
     throw new ImportFormatError(`${negativeTimeMessage('The relative time')}.`, line)
-  if (key.isDecoded || value.isDecoded) {
-    warn(
-      'The record names a schema, but the import stores it as JSON. To encode it, use ' +
-        "'samsa produce' with --format records and --schema-registry URL.",
-      line,
-    )
-  }
   const draft = {
     key: contentOf(key.bytes),
     value: contentOf(value.bytes),

@@ -279,3 +279,36 @@ test('each search fetches its schemas, because the cluster may have been replace
   for (const text of ['who', 'Li']) expect(await found({ text })).toEqual([0])
   expect(requested.filter((target) => target.startsWith('/schemas/ids/1?'))).toHaveLength(2)
 })
+
+test('an import encodes a dump with the schemas of its records, or refuses it', async () => {
+  const { bench, register } = await start()
+  const fields = [...JSON.parse(ORDER).fields, { name: 'tip', type: 'int', default: 1 }]
+  await register('t-value', { schema: JSON.stringify({ ...JSON.parse(ORDER), fields }) })
+  const schema =
+    'syntax = "proto3"; message Charge { int32 n = 1; } message Refund { int32 n = 1; }'
+  await register('pay-value', { schemaType: 'PROTOBUF', schema })
+  const imported = async (value: object, valueSchema: object, harness = bench) => {
+    const file = { topic: 't', name: 'dump.jsonl', form: { format: 'records' } }
+    const base64 = btoa(`${JSON.stringify({ value, valueSchema })}\n`)
+    const { records, failure } = await harness.sendRequest('parseImport', {
+      file,
+      base64,
+      isLast: true,
+    })
+    const content = records[0]?.draft.value
+    if (failure !== undefined) return failure.message
+    return 'text' in content ? Buffer.from(content.text) : Buffer.from(content.base64, 'base64')
+  }
+  const order = { id: 7, who: 'Li' }
+  const first = { id: 1, type: 'AVRO', name: 'Order' }
+  expect(await imported(order, first)).toEqual(hex(SMALL))
+  expect(await imported(order, { subject: 't-value', version: 1 })).toEqual(hex(SMALL))
+  expect(await imported({ n: 5 }, { id: 3, type: 'PROTOBUF', name: 'Refund' })).toEqual(
+    hex('00 00000003 0202 0805'),
+  )
+  // These IDs are those of another registry.
+  for (const id of [3, 99])
+    expect(await imported(order, { ...first, id })).toEqual(hex('00 00000002 0e 04 4c69 02'))
+  expect(await imported({ id: 'x' }, first)).toMatch(/^Line 1: Cannot encode the value.*Order.id/)
+  expect(await imported(order, first, (await start('')).bench)).toContain('--schema-registry URL')
+})

@@ -3,6 +3,7 @@
 // To check only whether bytes carry a schema ID, import wire.ts, which does not load the formats.
 export { InvalidRecord } from '../formats/errors.ts'
 export { InvalidSchema, type SchemaType } from '../formats/format.ts'
+export { describedWriter } from './described-schema.ts'
 export { jsonTextOf, quotePreciseDecimals } from './portable-json.ts'
 export { readableSchema } from './readable-schema.ts'
 export { codecOfFile, messagesOfFile, type RecordCodec, type SchemaFile } from './record-codec.ts'
