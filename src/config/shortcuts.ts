@@ -117,7 +117,7 @@ export const SHORTCUTS: readonly Shortcut[] = [
   },
   {
     name: 'age-by-arrival',
-    scopes: ['fixture', 'control-port'],
+    scopes: ['development', 'fixture', 'control-port'],
     gain: 'Records with old timestamps are kept, also after a test advances the clock.',
     kafka: 'Deletes records by their timestamps.',
     values: { 'samsa.record.age': 'arrival' },

@@ -74,7 +74,10 @@ function firstWithinMinLag(
 function isOlder(log: Log, segment: Segment, limit: number): boolean {
   if (limit <= 0) return false
   const context = log.context()
-  if (context.limits.agesByArrival === true) return newestTime(segment, context, limit) < limit
+  if (context.limits.agesByArrival === true) {
+    const { firstArrivedMs } = segment
+    return (firstArrivedMs >= 0 ? firstArrivedMs : newestTime(segment, context, limit)) < limit
+  }
   const first = segment.firstBatchTimestamp() ?? 0
   return first > 0 && first < limit
 }

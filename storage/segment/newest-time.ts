@@ -5,6 +5,7 @@ import type { Segment } from './segment.ts'
 /**
  * Returns the segment's largest timestamp, or the time of its last write if `agesByArrival` is set.
  * If that value is unknown, returns the file's modification time, or `now` if there is no file.
+ * A copied file can have an old modification time, so a later timestamp counts instead.
  */
 export function newestTime(
   segment: Segment,
@@ -12,5 +13,6 @@ export function newestTime(
   now: number,
 ): number {
   const newest = limits.agesByArrival === true ? segment.arrivedMs : segment.maxTimestamp()
-  return newest >= 0 ? newest : (fs.stat(segment.path)?.mtimeMs ?? now)
+  if (newest >= 0) return newest
+  return Math.max(fs.stat(segment.path)?.mtimeMs ?? now, segment.maxTimestamp())
 }

@@ -85,6 +85,8 @@ export class Segment implements IndexOwner {
    * none. A compacted segment inherits the value of the last segment that it replaces.
    */
   arrivedMs = -1
+  /** Like `arrivedMs`, but of the first such write. */
+  firstArrivedMs = -1
   /** Last offset of the batch with the largest timestamp. */
   #offsetOfMaxTimestamp = -1
 
@@ -224,6 +226,7 @@ export class Segment implements IndexOwner {
   write(from: Uint8Array, start: number, end: number): void {
     this.#file.write(from, start, end)
     this.arrivedMs = this.#context.clock.now()
+    if (this.firstArrivedMs === -1) this.firstArrivedMs = this.arrivedMs
   }
 
   /** Writes the first `bytes` of `from` in the background. Only one write may run at a time. */

@@ -70,6 +70,8 @@ export const RETENTION_KEYS: ReadonlySet<string> = new Set([
   'log.retention.bytes',
   'log.cleanup.policy',
   'samsa.record.age',
+  'samsa.profile',
+  'samsa.shortcuts',
 ])
 
 /**
@@ -237,7 +239,7 @@ function isNewlyExpired(
   const cutoff = clock.now() - ms
   const isOldFile = segment.mtimeMs < cutoff
   if (isTimeStored && isOldFile) return false
-  if (agesByArrival) return isOldFile
+  if (agesByArrival && !isOldFile) return false
   const timestamp = largestTimestamp(fs, segment.path, cutoff)
   // A segment without timestamps is as old as its file.
   return timestamp < 0 ? isOldFile : timestamp < cutoff

@@ -2,8 +2,8 @@
 // needs no history of requests, so it also runs on brokers without a request observer.
 //
 // There is no future-timestamp warning with --like and a 3.x release, or for a topic that sets
-// message.timestamp.after.max.ms or uses LogAppendTime. A plain `samsa start` lists old-timestamp
-// as a notice, or as a warning for timestamps in 1970.
+// message.timestamp.after.max.ms or uses LogAppendTime. A broker that goes by timestamps lists
+// old-timestamp as a notice, or as a warning for timestamps in 1970.
 import { type Clock, isoTime } from '../../../base/clock.ts'
 import { startOf } from '../../../base/printable.ts'
 import type { LENIENCY_KINDS } from '../../../base/finding-kinds.ts'

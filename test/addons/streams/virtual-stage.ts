@@ -33,7 +33,7 @@ export type VirtualStage = Awaited<ReturnType<typeof virtualStage>>
 
 /** Starts one node, which has both coordinators and these topics. Topics are not auto-created. */
 export async function virtualStage(topics: Record<string, number>, set: string[] = []) {
-  const harness = await startHarness({ set: [...SETTINGS, ...set] })
+  const harness = await startHarness({ set: [...SETTINGS, 'samsa.record.age=timestamp', ...set] })
   const { cluster, admin, pass } = harness
   for (const kind of ['group', 'transaction'] as const)
     await pass(new Coordinator(admin, kind, 'app').find())

@@ -270,7 +270,7 @@ fullTest('a check of 1000 partitions is spread over many short ticks', async () 
 
 test('warns once per check about records with future timestamps', async () => {
   const bench = await BrokerHarness.start({
-    set: ['log.message.timestamp.after.max.ms=9223372036854775807'],
+    set: ['log.message.timestamp.after.max.ms=9223372036854775807', 'samsa.record.age=timestamp'],
   })
   const link = bench.link()
   createTopic(link, 'odd', { partitions: 2, configs: { 'retention.ms': '1000' } })

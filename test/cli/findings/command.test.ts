@@ -170,8 +170,10 @@ test('names an advertised address that cannot be reached, and still exits with 0
   expect([code, JSON.parse(out)]).toMatchObject([0, { warnings: [], notices: [{ message, fix }] }])
 })
 
+const BY_TIMESTAMP = ['--set=samsa.record.age=timestamp']
+
 test('warns of timestamps in seconds until the producer sends milliseconds', async () => {
-  const { client, run } = await started()
+  const { client, run } = await started(BY_TIMESTAMP)
   await client.send(CreateTopics, { topics: [newTopic('readings', 1)], timeoutMs: 30_000 })
   const warningsAfter = async (timestamp: number) => {
     await produce(client, 'readings', [{ ...RECORD, partition: 0, timestamp }])
@@ -188,7 +190,7 @@ test.each([
   ['have all been deleted', 2, [{ kind: 'old-timestamp' }]],
   ['would keep its segment', 1, []],
 ])('judges a timestamp in seconds after records that %s', async (_, offset, warnings) => {
-  const { client, run } = await started()
+  const { client, run } = await started(BY_TIMESTAMP)
   await client.send(CreateTopics, { topics: [newTopic('readings', 1)], timeoutMs: 30_000 })
   const write = (timestamp: number) =>
     produce(client, 'readings', [{ ...RECORD, partition: 0, timestamp }])
@@ -203,7 +205,7 @@ test.each([
   ['a replay', 'notices', 1_600_000_000_000],
   ['timestamps in seconds', 'warnings', 1_700_000_000],
 ])('lists %s in %s until retention.ms is raised', async (_, list, timestamp) => {
-  const { client, run } = await started()
+  const { client, run } = await started(BY_TIMESTAMP)
   await client.send(CreateTopics, { topics: [newTopic('readings', 1)], timeoutMs: 30_000 })
   const report = async () => JSON.parse((await run('findings --json')).out)
   const empty = { warnings: [], notices: [] }

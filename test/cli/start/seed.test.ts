@@ -69,7 +69,6 @@ async function startUnseeded(flags = {}) {
 
 test('a client that connects early sees the complete seed', async () => {
   const { seeding, ports, listener, client } = await startUnseeded()
-  expect(seeding.settings).toEqual(['samsa.record.age=arrival'])
   const early = client.metadata(null)
   await ports.serve(listener, { bootstrap: [listener] })
   const topics = (await early).topics.map(({ name, partitions }) => `${name}:${partitions.length}`)
@@ -108,7 +107,14 @@ test('records keep aging by arrival after a restart without --seed', async () =>
   onTestFinished(() => rmSync(directory, { recursive: true }))
   writeFileSync(path.join(directory, 'seed.yaml'), 'topics: { t: { records: t.csv } }')
   writeFileSync(path.join(directory, 't.csv'), 'value,timestamp\na,2020-01-01')
-  const words = ['--data-dir', path.join(directory, 'data'), '--port', '0', '--no-console']
+  const words = [
+    '--data-dir',
+    path.join(directory, 'data'),
+    '--port',
+    '0',
+    '--no-console',
+    '--set=samsa.shortcuts=false',
+  ]
   const machine = { fs: nodeFileSystem(), clock: systemClock(), network: async () => tcpNetwork() }
   const seeding = fakeContext({ ...machine, ready: () => seeding.signal('SIGINT') })
   await start(seeding, [...words, '--seed', directory], startBroker)

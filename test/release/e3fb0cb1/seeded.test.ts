@@ -13,7 +13,7 @@ const data = path.join(import.meta.dirname, 'seeded', 'data')
 
 test('a seeded directory of the release still measures the age of records by arrival', () => {
   const directory = scratchCopy('e3fb0cb1', 'seeded/data')
-  const config = loadConfig({ set: [`log.dirs=${directory}`] })
+  const config = loadConfig({ set: [`log.dirs=${directory}`, 'samsa.shortcuts=false'] })
   expect(seededSettings(nodeFileSystem(), config)).toEqual(['samsa.record.age=arrival'])
 })
 

@@ -1,0 +1,43 @@
+// Tests which time retention goes by.
+import { expect, test } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { buildBatch } from '../../../protocol/records/builder.ts'
+import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
+import { createTopic, produceDraft } from '../../support/requests.ts'
+
+const HOUR_MS = 3_600_000
+const SEGMENT = `${DATA}/t-0/00000000000000000000.log`
+
+async function withRecord(ageMs: number, ...set: string[]): Promise<BrokerHarness> {
+  const harness = await BrokerHarness.start({ set: ['log.retention.hours=2', ...set] })
+  createTopic(harness.link(), 't')
+  const record = { key: null, value: Buffer.from('v'), timestamp: harness.clock.now() - ageMs }
+  harness.link().sendRequest(Produce, 9, produceDraft('t', buildBatch([record], {})))
+  return harness
+}
+
+function isKeptAfter(harness: BrokerHarness, ms: number): boolean {
+  harness.advance(ms)
+  return harness.parts!.partitions.get('t', 0)!.log.logStartOffset === 0
+}
+
+test('the development profile keeps an old record for retention.ms, also after a restart', async () => {
+  const harness = await withRecord(1000 * HOUR_MS)
+  expect(isKeptAfter(harness, HOUR_MS / 2)).toBe(true)
+  await harness.stop()
+  await harness.start()
+  expect([isKeptAfter(harness, HOUR_MS), isKeptAfter(harness, HOUR_MS)]).toEqual([true, false])
+})
+
+test('without shortcuts, an old record is deleted at once', async () => {
+  const harness = await withRecord(1000 * HOUR_MS, 'samsa.shortcuts=false')
+  expect(isKeptAfter(harness, HOUR_MS / 2)).toBe(false)
+})
+
+test('a recent record is kept although its file has an old modification time', async () => {
+  const harness = await withRecord(0, 'samsa.record.age=arrival')
+  await harness.stop()
+  harness.memory.setModifiedTime(SEGMENT, 1)
+  await harness.start()
+  expect([isKeptAfter(harness, HOUR_MS), isKeptAfter(harness, 2 * HOUR_MS)]).toEqual([true, false])
+})
