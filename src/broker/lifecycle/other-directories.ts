@@ -3,6 +3,10 @@
 // belongs to another node or cluster aborts startup.
 import { randomUuid, type Uuid } from '../../../base/uuid.ts'
 import {
+  readOffsetCheckpoint,
+  RECOVERY_POINT_CHECKPOINT,
+} from '../../../storage/directory/checkpoint.ts'
+import {
   type MetaProperties,
   readCleanShutdown,
   removeCleanShutdown,
@@ -70,6 +74,16 @@ function directoryIdOf(fs: FileSystem, path: string): Uuid | undefined {
 export function partitionIn(fs: FileSystem, directory: string): string | undefined {
   const isLive = (name: string): boolean => parsePartitionDirectory(name)?.state === 'live'
   return fs.readdir(directory).find((name) => name !== METADATA_DIRECTORY && isLive(name))
+}
+
+/** Whether a partition that had records at the last checkpoint has no directory. */
+function lacksPartition(fs: FileSystem, directory: string): boolean {
+  const points = readOffsetCheckpoint(fs, join(directory, RECOVERY_POINT_CHECKPOINT))
+  if (points === 'garbled') return false
+  const names = new Set(fs.readdir(directory))
+  return points.some(
+    ({ topic, partition, offset }) => offset > 0 && !names.has(`${topic}-${partition}`),
+  )
 }
 
 export class OtherDirectories {
@@ -170,7 +184,7 @@ export class OtherDirectories {
 
   /**
    * Opens all of log.dirs and formats the new ones. Also returns the broker epoch of the last
-   * shutdown, if that shutdown was clean in every directory.
+   * shutdown, if that shutdown was clean in every directory and no partition was lost since.
    */
   open(identity: OpenedIdentity): {
     readonly logDirectories: readonly ConfiguredDirectory[]
@@ -188,13 +202,27 @@ export class OtherDirectories {
       )
     }
     const epochs = new Set(opened.map(({ epoch }) => epoch))
+    // With its epoch, the controller would let this broker lead, and the other replicas would
+    // truncate their logs to match. Apache Kafka has no such check.
+    const isIntact = epochs.size === 1 && !epochs.has(undefined) && !this.#hasLostPartitions()
     return {
       logDirectories: opened.map(({ path, id, epoch }) =>
         id === undefined
           ? { path, offline: true }
           : { path, id, cleanShutdown: epoch !== undefined },
       ),
-      cleanShutdownEpoch: epochs.size === 1 ? opened[0]!.epoch : undefined,
+      cleanShutdownEpoch: isIntact ? opened[0]!.epoch : undefined,
+    }
+  }
+
+  #hasLostPartitions(): boolean {
+    const { fs, config } = this.#env
+    try {
+      return config.logDirectories.some((path) => lacksPartition(fs, path))
+    } catch (error) {
+      // The error is reported when the partitions are opened.
+      if (isDiskFailure(error)) return true
+      throw error
     }
   }
 

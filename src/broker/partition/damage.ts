@@ -29,6 +29,14 @@ export function missingRecordsLine(found: string, endOffset: number): string {
   )
 }
 
+export function lostLeaderLine(directory: string, endOffset: number): string {
+  return (
+    `${directory} is missing, although its log had reached offset ${endOffset}. It stays offline ` +
+    'until another replica leads. If none does, stop this broker and copy the directory from ' +
+    'another replica, or create an empty one to discard the records of all replicas'
+  )
+}
+
 export function isDamage(failure: unknown): failure is LogFailure & { damage: LogDamage } {
   return failure instanceof LogFailure && failure.damage !== undefined
 }

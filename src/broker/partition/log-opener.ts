@@ -13,10 +13,10 @@ import { FileRemovals } from '../../../storage/segment/file-removals.ts'
 import { type LogShared, logShared } from '../../../storage/segment/log-context.ts'
 import type { LogReport } from '../../../storage/segment/log-failure.ts'
 import type { TailCache } from '../../../storage/segment/tail-cache.ts'
-import { isDamage, missingRecordsLine, reportLine } from './damage.ts'
+import { isDamage, lostLeaderLine, missingRecordsLine, reportLine } from './damage.ts'
 import type { LogDirectories } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
-import type { Partition, PartitionIdentity } from './partition.ts'
+import type { Partition, PartitionIdentity, ReplicaRole } from './partition.ts'
 
 export interface LogOpenerOptions {
   readonly fs: FileSystem
@@ -51,6 +51,8 @@ export class LogOpener {
   readonly #sharedOptions
   /** The directories of damaged logs whose marker has yet to be written. */
   readonly #unmarked = new Set<string>()
+  /** The former end offsets of the replicas that are offline because their directory is missing. */
+  readonly #lostEnds = new Map<string, number>()
 
   constructor(options: LogOpenerOptions, directories: LogDirectories, callbacks: OpenerCallbacks) {
     const { fs, clock, random, tail, shared = logShared(fs), repair = false } = options
@@ -65,7 +67,12 @@ export class LogOpener {
 
   /** Opens the log, or throws. `stop` describes how this process last closed it, if it did. */
   open(
-    { topic, topicId, index }: PartitionIdentity,
+    {
+      topic,
+      topicId,
+      index,
+      role,
+    }: PartitionIdentity & { readonly role?: ReplicaRole | undefined },
     limits: LogOptions['limits'],
     stop?: Partial<Pick<LogOptions, 'cleanShutdown' | 'recoveryPoint' | 'logStartOffset'>>,
   ): Log {
@@ -77,7 +84,14 @@ export class LogOpener {
     const future = mayBeMoved ? names.futureOf(topic, index, topicId) : undefined
     if (future !== undefined) names.promote(future, topic, index)
     isFound ||= future !== undefined
-    const previousEnd = checkpoints.previousEnd({ topic, topicId, index })
+    const key = `${topicId}-${index}`
+    const previousEnd =
+      this.#lostEnds.get(key) ?? checkpoints.previousEnd({ topic, topicId, index })
+    if (!isFound && previousEnd > 0 && role?.mayLeadOthers === true) {
+      this.#lostEnds.set(key, previousEnd)
+      throw new Error(lostLeaderLine(names.pathOf(topic, index), previousEnd))
+    }
+    this.#lostEnds.delete(key)
     // Checkpoints are keyed by name. A partition without a directory is new, so any entries belong
     // to an earlier partition.
     if (!isFound && checkpoints.dropEntries(topic, index)) this.#callbacks.hasStaleRows(directory)

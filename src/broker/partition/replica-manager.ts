@@ -487,7 +487,9 @@ export class ReplicaManager {
       }
       const isShared = replicas.length > 1 || leader !== ownId
       const now = this.#options.clock.monotonic()
-      const role = isShared ? { ownId, leads: leader === ownId, assignment, now } : undefined
+      const mayLeadOthers = replicas.length > 1 && mayLead(assignment, ownId)
+      const leads = leader === ownId
+      const role = isShared ? { ownId, leads, mayLeadOthers, assignment, now } : undefined
       const known = partitions[index]
       if (known === undefined) {
         this.directories.place(topic, assignment, isStarting)
@@ -497,7 +499,7 @@ export class ReplicaManager {
       } else if (role === undefined && !known.hasRole) {
         known.becomeLeader(leaderEpoch)
       } else {
-        known.applyRole({ ownId, leads: leader === ownId, assignment, now })
+        known.applyRole({ ownId, leads, assignment, now })
         // A smaller ISR or a new leader may advance the high watermark without a write.
         this.#options.settleSoon(known)
       }
@@ -745,4 +747,8 @@ export class ReplicaManager {
 function briefWaitFor(failure: unknown): string | undefined {
   if (isFileInUse(failure)) return 'a file is no longer in use'
   return shortageOf(failure) === 'descriptors' ? 'file descriptors are available' : undefined
+}
+
+function mayLead({ leader, isr, lastKnownElr }: PartitionImage, id: number): boolean {
+  return leader === id || (leader < 0 && (isr.includes(id) || lastKnownElr.includes(id)))
 }
