@@ -266,6 +266,9 @@ export class Cleaner {
   #swap(pass: GroupPass): CleanerStep {
     const step = pass.swap(() => this.#options.resume())
     if (step !== 'done') return step
+    // If the compaction ends here, the checkpoint still explains the gaps that it has left.
+    const { cleaned } = this.#options.log
+    cleaned.cleaned(Math.max(cleaned.upTo, Math.min(this.#nextBase, this.#endOffset)))
     this.#phase = { name: 'copied' }
     return 'more'
   }

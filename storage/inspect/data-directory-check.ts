@@ -226,17 +226,16 @@ class DirectoryCheck {
         })
         // Only the recovery points of a clean shutdown are certain to list no deleted topic.
         if (isClean && file === checkpoints.RECOVERY_POINT_CHECKPOINT && offset > 0) {
-          this.#noteMissingRecords(name, offset)
+          this.#reportMissingRecords(name, offset)
         }
       }
     }
   }
 
-  /** This is only a note, because users also move a directory, or have it replicated again. */
-  #noteMissingRecords(name: string, offset: number): void {
+  #reportMissingRecords(name: string, offset: number): void {
     const what = `the directory is missing, but its log was synced up to offset ${offset}`
     const report = this.#findings.reporter(this.#path(name))
-    report({ position: 0, code: 'missing-partition', severity: 'note', remedy: 'none', what })
+    report({ position: 0, code: 'missing-partition', severity: 'warning', remedy: 'restore', what })
   }
 
   #checkMetaProperties(): void {

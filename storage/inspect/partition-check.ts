@@ -54,6 +54,11 @@ export interface PartitionOptions {
   readonly isCompacted?: boolean
   /** This partition's offset in that file, or 0 if it has none. Unset if it was not read. */
   readonly cleanedOffset?: number
+  /**
+   * Whether the log cannot be a copy, as of a follower, which takes over the gaps of its source.
+   * It is called only if the answer matters.
+   */
+  readonly isOriginal?: () => boolean
 }
 
 export interface PartitionVerdict {
@@ -68,7 +73,7 @@ export interface PartitionVerdict {
   readonly endOffset: number
   /**
    * The first gap between segments above the part of a compacted log that is known to be compacted.
-   * Its finding is only a note, because a follower's healthy copy can have the same files.
+   * Its finding is only a note, because the files do not prove a loss.
    */
   readonly unexplainedGap?: OffsetRange
 }
@@ -145,6 +150,7 @@ class PartitionCheck {
     this.startOffset = this.options.logStartOffset ?? this.epochs.startOffset ?? first
     if (this.startOffset > first) this.replay.markUnreliable()
     this.order.nextOffset = first
+    if (bases.length > 0) this.#checkFirstSegment(first)
     for (const [i, base] of bases.entries()) {
       if (i > 0) this.#recordHole(base, bases[i - 1]!)
       checkSegment(this, base, bases[i + 1])
@@ -211,6 +217,15 @@ class PartitionCheck {
     return this.options.isSegmentsOnly ? fileNames.filter(isLogOrOffsetIndex) : fileNames
   }
 
+  /** A clean shutdown checkpoints the log start offset after the last deletion of a segment. */
+  #checkFirstSegment(base: number): void {
+    const { isClean, logStartOffset = base } = this.options
+    if (isClean !== true || base <= logStartOffset) return
+    const what = `offsets ${logStartOffset} to ${base - 1} are missing before this segment`
+    const report = this.reporter(names.segmentFileName(base, names.LOG_SUFFIX))
+    report({ position: 0, code: 'offset-gap', severity: 'warning', remedy: 'restore', what })
+  }
+
   #recordHole(base: number, before: number): void {
     if (base <= this.order.nextOffset) return
     // Ignore a gap below the log start offset. The segments there are being deleted, and a power
@@ -250,12 +265,21 @@ class PartitionCheck {
     let unexplained: OffsetRange | undefined
     for (const { file, what, offsets, isEmptied, isCompacted } of this.#holes) {
       const isUsual = isCompacted || this.order.gaps > 0
-      const severity = isUsual ? 'note' : 'warning'
-      const remedy = isUsual ? 'none' : 'restore'
+      const isUnexplained = isUsual && !isEmptied && offsets.last >= compactedTo
+      const isLoss = !isUsual || (isUnexplained && this.#knowsAllCompactions())
+      const severity = isLoss ? 'warning' : 'note'
+      const remedy = isLoss ? 'restore' : 'none'
       this.findings.add({ file, position: 0, code: 'offset-gap', severity, remedy, what })
-      if (isUsual && !isEmptied && offsets.last >= compactedTo) unexplained ??= offsets
+      if (isUnexplained && !isLoss) unexplained ??= offsets
     }
     return unexplained
+  }
+
+  /** Whether `cleanedOffset` is above every gap that compaction has left in this log. */
+  #knowsAllCompactions(): boolean {
+    const { isClean, cleanedOffset = 0, isOriginal } = this.options
+    // The checkpoint omits a topic that is no longer compacted.
+    return isClean === true && cleanedOffset > 0 && isOriginal?.() === true
   }
 
   #checkSmallFiles(): void {

@@ -11,7 +11,9 @@ import type {
 import { checkDataDirectory, checkPartition } from '../../../storage/inspect/verify.ts'
 import { join, nameOf } from '../../../storage/fs/path.ts'
 import { CLEAN_SHUTDOWN, META_PROPERTIES } from '../../../storage/directory/identity.ts'
-import { usageFailure } from '../../../base/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { inspectDirectory } from '../../broker/lifecycle/inspect-directory.ts'
 import type { LogRequest } from './command.ts'
 import { namedPath } from './place.ts'
 import { parsePartitionDirectory } from '../../../storage/directory/removal.ts'
@@ -75,12 +77,30 @@ function* partsOf(request: LogRequest): Generator<VerifyResult> {
   const wanted = new Set(isSingle ? [name] : place.partitions)
   const isWanted = (_topic: string, _partition: number, folder: string) => wanted.has(folder)
   const chosen = isSingle ? { isWanted, partitionPath: place.path } : place.isChosen && { isWanted }
+  let isAlone: boolean | undefined
+  const isOriginal = () => (isAlone ??= isOnlyLogDirectory(context.fs, place.dataDirectory))
   for (const part of checkDataDirectory(context.fs, place.dataDirectory, {
     ...checks,
     ...chosen,
+    isOriginal,
   })) {
     if (part.kind === 'directory') yield { findings: part.findings }
     else yield { findings: part.verdict.findings, verdict: part.verdict }
+  }
+}
+
+/** Whether the metadata log in `directory` knows one broker, which has no other log directory. */
+function isOnlyLogDirectory(fs: FileSystem, directory: string): boolean {
+  try {
+    const registrations = inspectDirectory(fs, directory, undefined, { isObserver: true })
+      .records()
+      .flatMap(({ record }) => (record.name === 'RegisterBrokerRecord' ? record.value : []))
+    const ids = new Set(registrations.map(({ brokerId }) => brokerId))
+    return ids.size === 1 && registrations.every(({ logDirs }) => logDirs.length <= 1)
+  } catch (error) {
+    // The check of the metadata log reports why it cannot be read.
+    if (error instanceof StartFailure) return false
+    throw error
   }
 }
 
@@ -140,8 +160,7 @@ class VerifySummary {
     const lines = [`${path}: ${what.join(', ')} in ${seconds.toFixed(1)} s${rate}`]
     const hidden =
       options.notes || note === 0 ? '' : ` (use --notes to see ${plural(note, 'note')})`
-    const mayLackRecords = this.notices.has('missing-partition') || this.notices.has('offset-gap')
-    const sought = mayLackRecords ? 'corrupt files' : 'problems'
+    const sought = this.notices.has('offset-gap') ? 'corrupt files' : 'problems'
     if (this.isSound) return [`${lines[0]}: no ${sought} found${hidden}`]
     const counts = [plural(error, 'error'), plural(warning, 'warning')].join(', ')
     const where =
@@ -162,10 +181,6 @@ const NOTICES: Partial<Record<FileFinding['code'], (partition: string) => string
     'Some transactional offset commits have sequence -1, as Samsa wrote up to 0.7.0.\n' +
     "They are intact, but Apache Kafka's log cleaner can fail on them. Before you\n" +
     'migrate, see "Offset commits from 0.7.0 or earlier" in docs/guides/migration.md.',
-  'missing-partition': (partition) =>
-    `Warning: the directory ${partition} is missing (--notes lists any others).\n` +
-    'Unless another log directory or a replica has its records, restore it from a\n' +
-    'backup before you start the broker.',
 }
 
 function gapNotice(partition: string, { first, last }: { first: number; last: number }): string {
@@ -180,7 +195,7 @@ function gapNotice(partition: string, { first, last }: { first: number; last: nu
 
 const ADVICE: Readonly<Record<Remedy, string>> = {
   restore:
-    'If record batches or a metadata file are corrupt, records have been lost. Back up the ' +
+    'If records or a metadata file are corrupt or missing, data has been lost. Back up the ' +
     'directory,\nstop the broker, and restore the partition from a replica or a backup. If ' +
     "you have neither, run\n'samsa log repair'. It first shows what would be lost, and can " +
     'truncate the log so that the\nrecords before the corruption are readable again.',

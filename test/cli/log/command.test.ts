@@ -144,15 +144,15 @@ describe('verify', () => {
     { offset: 10, isClean: true, isNamed: true },
     { offset: 0, isClean: true, isNamed: false },
     { offset: 10, isClean: false, isNamed: false },
-  ])('names a missing partition that had records, and exits with 0: %j', async (each) => {
+  ])('fails for a missing partition that had records: %j', async (each) => {
     const { code, out } = await run('verify /logs', ({ kit }) => {
       const text = `0\n1\norders 0 ${each.offset}\n`
       writeFile(kit.memory, '/logs/recovery-point-offset-checkpoint', Buffer.from(text))
       if (each.isClean) writeCleanShutdown(kit.memory, '/logs', 4)
     })
-    expect(out.includes('the directory orders-0 is missing')).toBe(each.isNamed)
+    expect(/orders-0\n +the directory is missing/.test(out)).toBe(each.isNamed)
     expect(out.includes('no problems found')).toBe(!each.isNamed)
-    expect(code).toBe(0)
+    expect(code).toBe(each.isNamed ? 1 : 0)
   })
 
   test('prints one line and exits with 0 for a valid data directory', async () => {

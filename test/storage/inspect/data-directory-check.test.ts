@@ -152,6 +152,7 @@ test('accepts an unwritten time index after a clean shutdown only in the metadat
   planted.change(`${THIRD}.timeindex`, () => Buffer.alloc(12_000))
   expect(problems()).toEqual([expect.stringContaining('the index is empty')])
   planted.kit.memory.rename(`${LOGS}/a-0`, `${LOGS}/__cluster_metadata-0`)
+  planted.kit.memory.unlink(`${LOGS}/recovery-point-offset-checkpoint`)
   expect(problems()).toEqual([])
 })
 
