@@ -1,6 +1,4 @@
 // Creates the users and ACLs of a seed.
-//
-// An existing user keeps its passwords, but a missing SCRAM mechanism gets the seed's password.
 import type { Logger } from '../../../base/logger.ts'
 import { printable } from '../../../base/printable.ts'
 import type { Random } from '../../../base/random.ts'
@@ -32,7 +30,7 @@ interface AccessOptions {
   readonly isDurable: boolean
 }
 
-/** Creates the SCRAM credentials that these users lack. Existing passwords are kept. */
+/** Creates the users that have no SCRAM credential. A user that exists is left alone. */
 export async function createMissingUsers(
   client: Client,
   users: ReadonlyMap<string, string>,
@@ -42,28 +40,23 @@ export async function createMissingUsers(
   const { saltedPassword, SCRAM_TYPES } = await import('../../security/scram.ts')
   const described = await client.send(DescribeUserScramCredentials, { users: null })
   if (described.errorCode !== errors.NONE) throw new KafkaError(described.errorCode, 'list users')
-  const existing = new Map(described.results.map((each) => [each.user, each.credentialInfos]))
+  const existing = new Set(described.results.map(({ user }) => user))
+  const missing = [...users].filter(([name]) => !existing.has(name))
+  if (missing.length === 0) return
   // A request may name each user only once, so each mechanism needs its own request.
   for (const algorithm of ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const) {
     const mechanism = SCRAM_TYPES[algorithm]
-    const upsertions = [...users]
-      .filter(([name]) => !existing.get(name)?.some((each) => each.mechanism === mechanism))
-      .map(([name, password]) => {
-        const salt = random.bytes(SALT_BYTES)
-        const salted = saltedPassword(algorithm, password, salt, ITERATIONS)
-        return { name, mechanism, iterations: ITERATIONS, salt, saltedPassword: salted }
-      })
-    if (upsertions.length === 0) continue
+    const upsertions = missing.map(([name, password]) => {
+      const salt = random.bytes(SALT_BYTES)
+      const salted = saltedPassword(algorithm, password, salt, ITERATIONS)
+      return { name, mechanism, iterations: ITERATIONS, salt, saltedPassword: salted }
+    })
     const { results } = await client.send(AlterUserScramCredentials, { deletions: [], upsertions })
     const failed = results.find(({ errorCode }) => errorCode !== errors.NONE)
     if (failed !== undefined) throw new KafkaError(failed.errorCode, `add the user ${failed.user}`)
-    for (const { name } of upsertions.filter((each) => existing.has(each.name)))
-      log.warn(
-        `User ${printable(name)} had no ${algorithm} credential, and now has the seed's password for it`,
-      )
   }
-  const created = [...users.keys()].filter((name) => !existing.has(name)).map(printable)
-  if (isDurable && created.length > 0) log.info(`Created the seed's users: ${created.join(', ')}`)
+  const created = missing.map(([name]) => printable(name))
+  if (isDurable) log.info(`Created the seed's users: ${created.join(', ')}`)
 }
 
 /** Creating an ACL that already exists has no effect. */

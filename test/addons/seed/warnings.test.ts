@@ -32,13 +32,12 @@ test.each([
   ])
 })
 
-test('names the target of a link to outside', async (context) => {
+test('rejects a link that leaves the folder', async (context) => {
   skipWithout(context, 'symbolic links')
   const home = realpathSync(mkdtempSync(path.join(tmpdir(), 'samsa-seed-')))
   onTestFinished(() => rmSync(home, { recursive: true }))
   mkdirSync(`${home}/seed`)
   mkdirSync(`${home}/seed-data`)
-  writeFileSync(`${home}/seed/seed.yaml`, manifest('[in.jsonl, out.jsonl, folder/r.jsonl]'))
   for (const file of ['seed/r.jsonl', 'seed-data/r.jsonl']) {
     writeFileSync(`${home}/${file}`, '{"value":1}')
   }
@@ -46,14 +45,16 @@ test('names the target of a link to outside', async (context) => {
   symlinkSync('../seed-data/r.jsonl', `${home}/seed/out.jsonl`)
   symlinkSync('../seed-data', `${home}/seed/folder`)
   symlinkSync('seed', `${home}/link`)
-  const warnings: string[] = []
-  const warn = (message: string) => warnings.push(message)
-  const seed = await loadSeed({ fs: nodeFileSystem(), directory: `${home}/link`, nowMs: NOW, warn })
-  expect(seed.topics[0].data.records).toHaveLength(3)
-  expect(warnings).toEqual([
-    expect.stringContaining(`out.jsonl is a link to ${home}/seed-data/r.jsonl, which is outside`),
-    expect.stringContaining(`r.jsonl is a link to ${home}/seed-data/r.jsonl, which is outside`),
-  ])
+  const loadWith = (file: string) => {
+    writeFileSync(`${home}/seed/seed.yaml`, manifest(file))
+    return loadSeed({ fs: nodeFileSystem(), directory: `${home}/link`, nowMs: NOW })
+  }
+  expect((await loadWith('in.jsonl')).topics[0].data.records).toHaveLength(1)
+  for (const file of ['out.jsonl', 'folder/r.jsonl']) {
+    await expect(loadWith(file)).rejects.toThrow(
+      `link to ${home}/seed-data/r.jsonl, which is outside`,
+    )
+  }
 })
 
 const DEEP = '['.repeat(100_000) + ']'.repeat(100_000)

@@ -9,6 +9,7 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { avro, startTarget, text } from '../../addons/seed/harness.ts'
 import { fakeContext } from '../fake-context.ts'
+import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-user-scram-credentials.ts'
 import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
 
 async function start(files: Record<string, string> = {}, { fs, addFile } = fakeContext()) {
@@ -237,7 +238,9 @@ test('names each user, credential and ACL that it creates', async () => {
   expect((await run('seed /s')).error).toBe('')
   const deletions = [{ name: 'carol', mechanism: 1 }]
   await client.send(AlterUserScramCredentials, { deletions, upsertions: [] })
-  expect((await run('seed /s')).error).toMatch(/^samsa: User carol had no SCRAM-SHA-256 .*\n$/)
+  expect((await run('seed /s')).error).toBe('')
+  const { results } = await client.send(DescribeUserScramCredentials, { users: null })
+  expect(results).toMatchObject([{ user: 'carol', credentialInfos: [{ mechanism: 2 }] }])
 })
 
 test('says how to complete an interrupted reload', async () => {
