@@ -6,6 +6,7 @@
 import { wrapText } from '../../../base/wrap.ts'
 import { configuredVoters } from '../../broker/lifecycle/cluster.ts'
 import type { BrokerConfig } from '../../config/load.ts'
+import { zooKeeperNotice } from '../../config/zookeeper.ts'
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { checkCommands } from './check-commands.ts'
@@ -39,6 +40,12 @@ export async function checkReplacements(
   }
   for (const [node, config] of configs) {
     checkDirectories(node, config)
+    if (zooKeeperNotice(config)?.needsOthers === true) {
+      node.errors.push(
+        'Its replication factor is above 1, but no other broker service shares its ZooKeeper. Set ' +
+          'the factor to 1, or declare a service for each broker.',
+      )
+    }
     if (configs.size === replacements.filter(({ isNode }) => isNode).length)
       checkVoters(project, node, configs)
   }
@@ -50,7 +57,8 @@ export function rejectErrors(
   profiles: readonly string[],
 ): void {
   const paragraphs: string[] = []
-  for (const { name, service, errors, warnings } of replacements) {
+  for (const { name, service, errors, exposures, warnings } of replacements) {
+    for (const reason of exposures) paragraphs.push(`${name} would lose its protection. ${reason}`)
     for (const error of errors) {
       if (isEnabled(service, profiles)) paragraphs.push(`${name} cannot start on Samsa. ${error}`)
       else warnings.push(`It cannot start on Samsa. ${error}`)

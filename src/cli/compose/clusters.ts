@@ -135,11 +135,47 @@ function listenersOf(node: Replacement): string {
 function authorizeControllers(node: Replacement): void {
   const superUsers = node.get('super.users')?.split(';') ?? []
   if (!node.get('authorizer.class.name') || superUsers.includes('User:ANONYMOUS')) return
+  const open = anonymousListeners(node)
+  if (open.length > 0) {
+    node.exposures.push(
+      'Its controllers connect as User:ANONYMOUS, which must be a super user, so ACLs would not ' +
+        `restrict the clients of the listener ${open.join(', ')}. Require SASL or client ` +
+        'certificates there, or add User:ANONYMOUS to super.users to accept that.',
+    )
+    return
+  }
   node.set('super.users', [...superUsers, 'User:ANONYMOUS'].join(';'))
   node.warnings.push(
     'User:ANONYMOUS is now a super user, because the controllers connect without ' +
-      'authentication. ACLs do not restrict clients that do not authenticate.',
+      'authentication. Their listener is not published, but other containers can reach it.',
   )
+}
+
+/** Returns the names of the client listeners that accept clients without authentication. */
+function anonymousListeners(node: Replacement): string[] {
+  const partsOf = (key: string): string[][] =>
+    node
+      .get(key)!
+      .split(',')
+      .map((entry) =>
+        entry
+          .toUpperCase()
+          .split(':')
+          .map((part) => part.trim()),
+      )
+  const protocols = new Map(
+    partsOf('listener.security.protocol.map').map(([name, protocol]) => [name, protocol]),
+  )
+  return partsOf('listeners')
+    .map(([name]) => name!)
+    .filter((name) => {
+      const protocol = protocols.get(name) ?? name
+      if (name === CONTROLLER_LISTENER || protocol.startsWith('SASL')) return false
+      const clientAuth =
+        node.get(`listener.name.${name.toLowerCase()}.ssl.client.auth`) ??
+        node.get('ssl.client.auth')
+      return protocol !== 'SSL' || clientAuth?.trim().toLowerCase() !== 'required'
+    })
 }
 
 /** Apache Kafka's defaults need three brokers. With fewer, groups and transactions would hang. */

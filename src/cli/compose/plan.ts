@@ -10,7 +10,7 @@ import { applyImageSettings } from './image-settings.ts'
 import { warnOfMountedData } from './old-data.ts'
 import { commandOf, isEnabled, type Project, replicasOf, type Service } from './project.ts'
 import { findServers, type Selection } from './recognize.ts'
-import { adminApiWarning, applyRedpandaFlags } from './redpanda.ts'
+import { adminApiWarning, applyRedpandaFlags, checkRedpandaJobs } from './redpanda.ts'
 import { Replacement } from './replacement.ts'
 import { storedDataWarnings, type StoredNodes } from './stored-data.ts'
 import { separateData } from './volumes.ts'
@@ -53,8 +53,10 @@ export function planOverride(
   }
   for (const node of nodes) {
     separateData(host.fs, node, volumeNames)
-    if (node.family.usesRpk) applyRedpandaFlags(node, host.fs)
-    else applyImageSettings(node)
+    if (node.family.usesRpk) {
+      applyRedpandaFlags(node, host.fs)
+      checkRedpandaJobs(node, project.services)
+    } else applyImageSettings(node)
     if (replicasOf(node.service) > 1) {
       node.warnings.push(
         "Each replica is a separate cluster, and loses its data at 'down'. For one cluster, " +

@@ -16,9 +16,15 @@ import {
   kafkaListenersOf,
   listenerKeys,
   listenersOf,
+  unmatchedSecurityOf,
 } from '../../docker-api/redpanda/listeners.ts'
-import { mergeSettings, type Section, textAt } from '../../docker-api/redpanda/settings.ts'
-import { NODE_FILE } from '../../docker-api/redpanda/start-command.ts'
+import {
+  isEnabled,
+  mergeSettings,
+  type Section,
+  textAt,
+} from '../../docker-api/redpanda/settings.ts'
+import { BOOTSTRAP_FILE, NODE_FILE } from '../../docker-api/redpanda/start-command.ts'
 import { commandLineOf, type Service } from './project.ts'
 import type { Replacement } from './replacement.ts'
 
@@ -26,6 +32,12 @@ const HTTP_SERVERS = [
   { api: APIS.registry, option: '--schema-registry-port' },
   { api: APIS.proxy, option: '--rest-port' },
 ]
+const SECURITY_SWITCHES = ['enable_sasl', 'kafka_enable_authorization']
+const ENABLES_SECURITY = new RegExp(
+  `\\bconfig set \\S*(${SECURITY_SWITCHES.join('|')})[= ]+['"]?true`,
+)
+const LOST_SECURITY =
+  "Samsa cannot take over Redpanda's TLS, SASL or ACLs, so its ports would be open."
 const ADMIN_COMMANDS = [
   /\bcluster (health|config|license|maintenance|partitions|self-test)\b/g,
   /\b(acl|security) (user|role)\b/g,
@@ -50,6 +62,29 @@ export function applyRedpandaFlags(node: Replacement, fs: FileSystem): void {
   applyClusterProperties(node, settings)
   serveHttp(node, settings, flags)
   warnOfIgnoredSettings(node)
+  if (isProtected(settings, flags)) node.exposures.push(LOST_SECURITY)
+}
+
+/** Call this with all services, because a job can enable SASL after Redpanda has started. */
+export function checkRedpandaJobs(node: Replacement, services: readonly Service[]): void {
+  const job = services.find((service) => ENABLES_SECURITY.test(commandLineOf(service)))
+  if (job !== undefined)
+    node.exposures.push(
+      `${job.name} enables SASL or ACLs with rpk, which needs Redpanda's Admin API.`,
+    )
+}
+
+function isProtected(settings: Section, flags: StartFlags): boolean {
+  const listeners = [APIS.kafka, APIS.registry, APIS.proxy].flatMap((api) =>
+    listenersOf(api, settings, flags),
+  )
+  return (
+    SECURITY_SWITCHES.some((name) => isEnabled(settings, `redpanda.${name}`)) ||
+    listeners.some(
+      ({ tls, authentication = 'none' }) => tls !== undefined || authentication !== 'none',
+    ) ||
+    unmatchedSecurityOf(settings, flags).some(({ path }) => !path.includes('admin'))
+  )
 }
 
 /** Returns the comma-separated values of every use of a flag. */
@@ -78,23 +113,33 @@ function flagsOf(service: Service): StartFlags {
   return new StartFlags(commandLineOf(service), environment, hostname ?? name)
 }
 
-/** Includes a redpanda.yaml that is mounted from the host. */
+/** Includes the configuration files that are mounted from the host. */
 function settingsOf(
-  { service, warnings }: Replacement,
+  { service, warnings, exposures }: Replacement,
   flags: StartFlags,
   fs: FileSystem,
 ): Section {
-  const mount = service.volumes?.findLast(
-    ({ type, target }) =>
-      type === 'bind' && !path.posix.relative(target, NODE_FILE).startsWith('..'),
-  )
-  const file =
-    mount?.source && path.join(mount.source, path.posix.relative(mount.target, NODE_FILE))
+  const texts = [commandLineOf(service)]
+  const read = (file: string): string | undefined => {
+    const mount = service.volumes?.findLast(
+      ({ type, target }) => type === 'bind' && !path.posix.relative(target, file).startsWith('..'),
+    )
+    if (!mount?.source) return undefined
+    const text = readFile(
+      fs,
+      path.join(mount.source, path.posix.relative(mount.target, file)),
+    )?.toString()
+    texts.push(text ?? '')
+    return text
+  }
   try {
-    return mergeSettings({ node: file && readFile(fs, file)?.toString() }, flags)
+    return mergeSettings({ node: read(NODE_FILE), bootstrap: read(BOOTSTRAP_FILE) }, flags)
   } catch (error) {
     if (!(error instanceof StartFailure) && codeOf(error) === '') throw error
-    warnings.push(`Only its flags set the listeners. ${(error as Error).message}`)
+    const { message } = error as Error
+    if (/sasl|_tls|authentication_method|authorization/.test(texts.join())) {
+      exposures.push(`Its settings mention TLS or SASL. ${message}`)
+    } else warnings.push(`Only its flags set the listeners. ${message}`)
     return new Map()
   }
 }
@@ -142,7 +187,7 @@ function warnOfIgnoredSettings({ service, warnings }: Replacement): void {
   ) {
     warnings.push(
       "Samsa takes only the listeners' addresses and the topic and group defaults from --set " +
-        "and Redpanda's configuration files. Its listeners use no TLS or SASL.",
+        "and Redpanda's configuration files.",
     )
   }
   if (/\brpk\s+(?!(redpanda\s+)?start\b)\w/.test(line)) {

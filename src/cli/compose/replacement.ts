@@ -27,6 +27,8 @@ export class Replacement {
   readonly warnings: string[] = []
   /** The reasons why the service is certain not to start. */
   readonly errors: string[] = []
+  /** The reasons why the service would admit clients that the original rejects. */
+  readonly exposures: string[] = []
   /** Replaces the service's published ports. */
   ports: readonly Port[] | undefined
   console: { readonly published: number; readonly target: number } | undefined

@@ -105,3 +105,27 @@ test('applies topic defaults, and warns of an invalid one and of the missing rpk
   expect(warnings).toContain('ignores retention_bytes')
   expect(warnings).toContain('no rpk')
 })
+
+const mounted = { volumes: [{ type: 'bind', source: '/conf', target: '/etc/redpanda' }] }
+const withSet = (setting: string) => ({ command: ['redpanda', 'start', '--set', setting] })
+
+test.for([
+  [withSet('redpanda.enable_sasl=true'), {}],
+  [{ ...withSet('redpanda.enable_sasl=true'), profiles: ['later'] }, {}],
+  [withSet('redpanda.kafka_api_tls={enabled: true}'), {}],
+  [mounted, { '/conf/.bootstrap.yaml': 'kafka_enable_authorization: true' }],
+  [
+    mounted,
+    {
+      '/conf/redpanda.yaml': 'pandaproxy: {pandaproxy_api: [{authentication_method: http_basic}]}',
+    },
+  ],
+  [mounted, { '/conf/redpanda.yaml': 'redpanda: {enable_sasl: [' }],
+  [{ command: ['sh', '-c', 'rpk redpanda start & rpk cluster config set enable_sasl true'] }, {}],
+] as const)('writes nothing for the protected service %j %j', async ([service, files]) => {
+  await expect(convert(service, files)).rejects.toThrow(/lose its protection.*Nothing was written/s)
+})
+
+test('converts a service that turns SASL off', async () => {
+  expect((await convert(withSet('redpanda.enable_sasl=false'))).listeners).toHaveLength(1)
+})

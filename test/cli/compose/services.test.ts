@@ -313,11 +313,31 @@ describe('ZooKeeper', () => {
     expect(report.clusters).toEqual([])
   })
 
+  const SASL = {
+    KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092',
+    KAFKA_INTER_BROKER_LISTENER_NAME: 'SASL_PLAINTEXT',
+    KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN',
+    KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL: 'PLAIN',
+    KAFKA_LISTENER_NAME_SASL__PLAINTEXT_PLAIN_SASL_JAAS_CONFIG:
+      'org.apache.kafka.common.security.plain.PlainLoginModule required username=a password=b user_a=b;',
+  }
+
+  test('does not make the clients of a PLAINTEXT listener super users', async () => {
+    const acls = { KAFKA_AUTHORIZER_CLASS_NAME: 'kafka.security.authorizer.AclAuthorizer' }
+    const broker = on('zk', acls)
+    await expect(apply({ kafka: broker, b: broker })).rejects.toThrow(
+      /listener\sPLAINTEXT.*Nothing was written/s,
+    )
+    const chosen = on('zk', { ...acls, KAFKA_SUPER_USERS: 'User:ANONYMOUS' })
+    expect((await apply({ kafka: chosen, b: chosen })).report.clusters).toHaveLength(1)
+  })
+
   test('warns about the added super user, and about jobs that use ZooKeeper', async () => {
     const authorizer = 'kafka.security.authorizer.AclAuthorizer'
     const broker = on('zk', {
       KAFKA_AUTHORIZER_CLASS_NAME: authorizer,
       KAFKA_SUPER_USERS: 'User:a$$b',
+      ...SASL,
     })
     const job = { ...KAFKA, command: ['kafka-topics', '--zookeeper', 'zk'] }
     const { kafka, warnings } = await apply({ kafka: broker, b: broker, job })
