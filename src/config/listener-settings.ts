@@ -12,6 +12,15 @@ export function listenersFromAdvertised(advertised: string): string {
     .join(',')
 }
 
+/** Like `listenersFromAdvertised`, but an address that only this machine can use stays on loopback. */
+export function localListenersFromAdvertised(advertised: string): string {
+  return entriesOf(advertised)
+    .map((entry) => (LOOPBACK_ENTRY.test(entry) ? entry : listenersFromAdvertised(entry)))
+    .join(',')
+}
+
+const LOOPBACK_ENTRY = /:\/\/(localhost|127(\.\d+){3}|\[::1\]):\d+$/i
+
 /**
  * Returns settings that add a second listener on port 9092 with the same advertised address.
  * Returns undefined unless there is exactly one advertised listener, and it uses PLAINTEXT and a

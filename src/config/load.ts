@@ -24,6 +24,7 @@ import { REMOVED_KEYS } from './keys/removed.ts'
 import {
   findPortMismatch,
   listenersFromAdvertised,
+  localListenersFromAdvertised,
   withClientPort,
   withPublishedListener,
 } from './listener-settings.ts'
@@ -416,10 +417,8 @@ function listenOnAdvertised(state: LoadState): boolean {
   const { settings } = state
   const advertised = settings.get('advertised.listeners')
   if (advertised?.source !== 'environment' || settings.has('listeners')) return false
-  settings.set('listeners', {
-    text: listenersFromAdvertised(advertised.text),
-    source: 'environment',
-  })
+  const derive = isInContainer(state) ? listenersFromAdvertised : localListenersFromAdvertised
+  settings.set('listeners', { text: derive(advertised.text), source: 'environment' })
   if (isInContainer(state)) listenWherePublished(settings, advertised.text)
   return true
 }

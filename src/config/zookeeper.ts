@@ -1,7 +1,6 @@
 // Builds the warning for a configuration that relies on ZooKeeper to join its brokers into one
-// cluster. Samsa never contacts ZooKeeper, so each such broker forms a separate cluster. The
-// warning never fails startup, because a broker cannot be sure that other brokers exist, and a
-// single broker must still work.
+// cluster. Samsa never contacts ZooKeeper, so each such broker forms a separate cluster. A broker
+// cannot be sure that other brokers exist, so it exits only if it is new and needs replicas.
 import { variableOf } from './environment.ts'
 import { isStandalone } from './inter-broker.ts'
 import { mayTrustStandIn } from './kafka-layout.ts'
@@ -12,13 +11,18 @@ export interface ZooKeeperNotice {
   /** 'error' if the configuration implies other brokers. */
   readonly level: 'warn' | 'error'
   readonly lines: readonly string[]
+  /** True if topics are to have several replicas, which one broker cannot give them. */
+  readonly needsOthers?: boolean
 }
 
+const REPLICATION_KEYS: readonly BrokerKeyName[] = [
+  'offsets.topic.replication.factor',
+  'default.replication.factor',
+]
 /** A value above 1 for any of these keys implies other brokers. */
 const CLUSTER_KEYS: readonly BrokerKeyName[] = [
-  'offsets.topic.replication.factor',
+  ...REPLICATION_KEYS,
   'transaction.state.log.replication.factor',
-  'default.replication.factor',
   'min.insync.replicas',
   'broker.id',
 ]
@@ -50,14 +54,14 @@ export function zooKeeperNotice(config: BrokerConfig): ZooKeeperNotice | undefin
     `NOT ONE CLUSTER: ${problem}.`,
     `${spell(evidence)}=${explicit.get(evidence)!.trim()} suggests that there are other brokers. ` +
       'They do not share topics, records or groups with this one.',
-    'To join the brokers into one cluster, give each an empty data directory and the KRaft ' +
+    "To join the brokers into one cluster, run 'samsa compose' in a Compose project. Otherwise " +
+      'give each an empty data directory and the KRaft ' +
       'settings below. Edit the list of quorum voters so that it has one ID@HOST:PORT entry ' +
       'for each broker:',
     ...kraftSettings(config).map(([key, value]) => `    ${spell(key)}=${value}`),
-    `If this is your only broker, remove ${setting} to silence this message. Samsa does not ` +
-      'use ZooKeeper.',
+    `If this is your only broker, remove ${setting}. Samsa does not use ZooKeeper.`,
   ]
-  return { level: 'error', lines }
+  return { level: 'error', lines, needsOthers: REPLICATION_KEYS.includes(evidence) }
 }
 
 /** Recognizes a copy of Samsa's server.properties, which sets samsa.profile, with another ID. */

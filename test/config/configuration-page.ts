@@ -96,6 +96,7 @@ example, \`KAFKA_NUM_PARTITIONS=3\` sets \`num.partitions=3\`.
 - \`SAMSA_\` variables set the \`samsa.\` keys. For example, \`SAMSA_LOG_LEVEL\` sets \`samsa.log.level\`. An unknown \`SAMSA_\`
   variable is an error.
 - If you set \`KAFKA_ADVERTISED_LISTENERS\` but not \`listeners\`, Samsa listens on the advertised ports on all interfaces.
+  Outside a container, an advertised \`localhost\` stays on loopback.
 
 The [container image](container-image.md) has further variables and defaults.
 

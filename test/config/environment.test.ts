@@ -66,27 +66,34 @@ test.each(['SAMSA', 'KAFKA', 'SAMSA_CONSOLE', 'KAFKA_UI'])(
   },
 )
 
-test('listens on the advertised ports if only advertised.listeners is set', () => {
-  const config = loadConfig({
-    environment: {
-      KAFKA_ADVERTISED_LISTENERS:
-        'PLAINTEXT://broker:19092, PLAINTEXT_HOST://localhost:9092,V6://[::1]:7',
-      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP:
-        'PLAINTEXT:PLAINTEXT,PLAINTEXT_HOST:PLAINTEXT,V6:PLAINTEXT',
-      KAFKA_LISTENERS: '',
-    },
-  })
-  expect(config.listeners.map(({ name, host, port }) => [name, host, port])).toEqual([
-    ['PLAINTEXT', '', 19_092],
-    ['PLAINTEXT_HOST', '', 9092],
-    ['V6', '', 7],
-  ])
-  expect(config.listeners.map(({ advertised }) => advertised?.host)).toEqual([
-    'broker',
-    'localhost',
-    '::1',
-  ])
-})
+test.each([
+  ['true', '', ''],
+  ['false', 'localhost', '::1'],
+])(
+  'listens on the advertised ports if only those are set (container: %s)',
+  (isInContainer, v4, v6) => {
+    const config = loadConfig({
+      environment: {
+        SAMSA_CONTAINER: isInContainer,
+        KAFKA_ADVERTISED_LISTENERS:
+          'PLAINTEXT://broker:19092, PLAINTEXT_HOST://localhost:9092,V6://[::1]:7',
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP:
+          'PLAINTEXT:PLAINTEXT,PLAINTEXT_HOST:PLAINTEXT,V6:PLAINTEXT',
+        KAFKA_LISTENERS: '',
+      },
+    })
+    expect(config.listeners.map(({ name, host, port }) => [name, host, port])).toEqual([
+      ['PLAINTEXT', '', 19_092],
+      ['PLAINTEXT_HOST', v4, 9092],
+      ['V6', v6, 7],
+    ])
+    expect(config.listeners.map(({ advertised }) => advertised?.host)).toEqual([
+      'broker',
+      'localhost',
+      '::1',
+    ])
+  },
+)
 
 test('an error in advertised.listeners names that key', () => {
   const environment = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://a:9092,OTHER://b:9092' }

@@ -18,14 +18,16 @@ beforeEach((context) => skipWithout(context, 'container tools'))
 interface Layout {
   /** Mount points besides / and /data. */
   readonly mounts: readonly string[]
+  readonly mode?: 'rw' | 'ro'
   readonly files?: Readonly<Record<string, string>>
   readonly variables?: Readonly<Record<string, string>>
 }
 
-function select({ mounts, files = {}, variables }: Layout) {
+function select({ mounts, mode = 'rw', files = {}, variables }: Layout) {
   const root = mkdtempSync(path.join(home, 'root-'))
   const lines = ['/', '/data', ...mounts].map(
-    (point) => `36 35 98:0 / ${point} rw,relatime - ext4 /dev/sda1 rw\n`,
+    (point) =>
+      `36 35 98:0 / ${point} ${mounts.includes(point) ? mode : 'rw'},relatime - ext4 /dev/sda1 rw\n`,
   )
   for (const [file, text] of Object.entries({ ...files, '/proc/self/mountinfo': lines.join('') })) {
     mkdirSync(path.dirname(root + file), { recursive: true })
@@ -33,11 +35,15 @@ function select({ mounts, files = {}, variables }: Layout) {
   }
   const settings = Object.keys(files).filter((file) => file.endsWith('server.properties'))
   const command = ['sh', '-c', 'printf %s "${KAFKA_LOG_DIR-/data}"', 'sh']
-  const { stdout, stderr } = spawnSync(script, [...command, ...settings.map((it) => root + it)], {
-    env: { PATH: `${home}:${process.env['PATH']}`, TEST_IMAGE_ROOT: root, ...variables },
-    encoding: 'utf8',
-  })
-  return { directory: stdout, warning: stderr }
+  const { stdout, stderr, status } = spawnSync(
+    script,
+    [...command, ...settings.map((it) => root + it)],
+    {
+      env: { PATH: `${home}:${process.env['PATH']}`, TEST_IMAGE_ROOT: root, ...variables },
+      encoding: 'utf8',
+    },
+  )
+  return { directory: status === 0 ? stdout : `exit ${status}`, warning: stderr }
 }
 
 describe('the data directory of a container', () => {
@@ -109,19 +115,29 @@ describe('the data directory of a container', () => {
     ['/bitnami/kafka/data', '/bitnami/kafka/data'],
     ['/var/lib/kafka', '/var/lib/kafka/data'],
     ['/tmp/kafka-logs', '/tmp/kafka-logs'],
-  ])('is /data, with a warning, if the broker would reject the volume at %s', (mount, data) => {
+  ])('is none if the broker would reject the volume at %s', (mount, data) => {
     for (const more of [{}, { [`${data}/meta.properties`]: '' }]) {
       const files = { [`${data}/rejected`]: '', ...more }
       const { directory, warning } = select({ mounts: [mount], files })
-      expect(directory).toBe('/data')
-      expect(warning).toMatch(new RegExp(`^WARN.*${data}.*its reason.*lost`, 's'))
+      expect(directory).toBe('exit 1')
+      expect(warning).toMatch(new RegExp(`^ERROR.*${data}.*its reason.*lost`, 's'))
     }
   })
 
-  test('is /data, with a warning, if the directory cannot be created on the volume', () => {
+  test('is none if the directory cannot be created on the volume', () => {
     const { directory, warning } = select({ mounts: ['/bitnami'], files: { '/bitnami/kafka': '' } })
-    expect(directory).toBe('/data')
-    expect(warning).toMatch(/not writable.*'docker compose down'/s)
+    expect(directory).toBe('exit 1')
+    expect(warning).toMatch(/not writable.*KAFKA_LOG_DIRS=\/data/s)
+  })
+
+  test('stays /data if it holds data, although the volume is unusable', () => {
+    const files = { '/bitnami/kafka': '', '/data/meta.properties': '' }
+    expect(select({ mounts: ['/bitnami'], files }).directory).toBe('/data')
+  })
+
+  test('is /data if the only mount is read-only and holds no data', () => {
+    const selected = select({ mounts: ['/kafka'], mode: 'ro', files: { '/kafka/run.sh': '' } })
+    expect(selected).toEqual({ directory: '/data', warning: '' })
   })
 
   test('stays a volume that Samsa has written, even if the broker will reject it', () => {

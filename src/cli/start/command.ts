@@ -5,8 +5,10 @@ import { nameAndVersion } from '../shared/version.ts'
 import { createLogger, type Logger, type LogLevel } from '../../../base/logger.ts'
 import { brokerKey } from '../../config/keys/index.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { EXIT_FAILURE } from '../../../base/start-failure.ts'
+import { EXIT_FAILURE, usageFailure } from '../../../base/start-failure.ts'
 import { rejectUnsupported } from '../../config/supported.ts'
+import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
+import { join } from '../../../storage/fs/path.ts'
 import { warningsExceptNotice, zooKeeperNotice } from '../../config/zookeeper.ts'
 import type { RequestObserver } from '../../broker/handlers/dispatch/observer.ts'
 import type { Query, Reports } from '../../telemetry/report.ts'
@@ -205,6 +207,7 @@ async function runBroker(
   warnOfUnusedDirectory(parsed, log)
   logConfigRemarks(config, log)
   rejectUnsupported(config)
+  rejectSplitCluster(context, config, parsed.options.memory)
   writeClientFiles(context, log)
   const token = portToken(config, context.random)
   const environment = { context, config, log, token }
@@ -330,6 +333,17 @@ function logConfigRemarks(config: BrokerConfig, log: Logger): void {
   for (const remark of config.debugMessages) log.debug(remark)
   const idle = [...config.explicit.keys()].filter((name) => brokerKey(name)?.used === false)
   if (idle.length > 0) log.debug('Ignoring unsupported settings', { keys: idle.join(' ') })
+}
+
+/** A broker that already has data still starts, so that its records stay readable. */
+function rejectSplitCluster({ fs }: CommandContext, config: BrokerConfig, inMemory: boolean): void {
+  const notice = zooKeeperNotice(config)
+  if (notice?.needsOthers !== true) return
+  const hasData = (path: string): boolean => fs.stat(join(path, META_PROPERTIES)) !== undefined
+  if (!inMemory && [config.metadataDirectory, ...config.logDirectories].some(hasData)) return
+  const [, ...advice] = notice.lines
+  const problem = `Cannot start: Samsa ignores ${config.zooKeeperSetting}, so this broker would be a separate cluster.`
+  throw usageFailure([problem, ...advice].join('\n'))
 }
 
 /**

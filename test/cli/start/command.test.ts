@@ -140,6 +140,20 @@ test.each([
   expect(seen.options).toBeUndefined()
 })
 
+test.each(['KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR', 'KAFKA_DEFAULT_REPLICATION_FACTOR'])(
+  'a ZooKeeper broker with %s=2 starts only on existing data',
+  async (variable) => {
+    const context = fakeContext({
+      environment: { [variable]: '2', KAFKA_ZOOKEEPER_CONNECT: 'zk:2181' },
+    })
+    context.signal('SIGTERM')
+    const run = () => start(context, ['-d', '/data'], fakeBroker(9092).startBroker)
+    await expect(run()).rejects.toThrow("run 'samsa compose'")
+    context.addFile('/data/meta.properties', '')
+    expect(await run()).toBe(0)
+  },
+)
+
 test('starts one broker of a ZooKeeper cluster, and logs an error with the KRaft variables', async () => {
   const environment = { KAFKA_BROKER_ID: '2', KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181' }
   const context = fakeContext({ environment })

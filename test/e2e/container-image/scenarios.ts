@@ -122,11 +122,10 @@ export const SCENARIOS: Readonly<Record<string, (engine: Engine) => Promise<void
     const advice: Record<string, string>[] = []
     for (const id of [1, 2, 3]) {
       const alone = startNode(id)
-      const [text] = await alone.line(/ERROR NOT ONE CLUSTER.*only broker/s)
-      const lines = text.replaceAll(/HOST\d/g, 'broker').matchAll(/ERROR {2,}(KAFKA_\w+)=(.*)/g)
+      const [text] = await alone.line(/Cannot start: .*only broker/s)
+      const lines = text.replaceAll(/HOST\d/g, 'broker').matchAll(/^ {2,}(KAFKA_\w+)=(.*)/gm)
       advice.push(Object.fromEntries(Array.from(lines, ([, name, value]) => [name!, value!])))
-      await alone.run('samsa-health')
-      assert.equal(await alone.stop(), 0)
+      assert.equal(await alone.ended, 2)
     }
     const nodes = advice.map((variables, i) => startNode(i + 1, variables))
     await nodes[0]!.run('cub kafka-ready -b broker:19091 3 50')
