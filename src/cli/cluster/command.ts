@@ -4,6 +4,7 @@ import { KAFKA_VERSION } from '../../../base/kafka-version.ts'
 import { likelyTypo } from '../../../base/nearest.ts'
 import { rewrapFailure } from '../../../base/failure-kind.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
@@ -16,7 +17,16 @@ import { LIKE_OPTION, likeSettings } from '../shared/like-option.ts'
 import type { Command } from './control.ts'
 import { type LauncherStatus, executeCommand } from './launcher.ts'
 import { launch } from './start.ts'
-import { DEFAULT_DIRECTORY, hostIn, MAX_VOTERS, dataDirOption, withDataDirOption } from './plan.ts'
+import {
+  DEFAULT_DIRECTORY,
+  hostIn,
+  keyOf,
+  MAX_VOTERS,
+  readPlan,
+  dataDirOption,
+  withDataDirOption,
+} from './plan.ts'
+import { TOKEN_VARIABLE } from '../shared/port-token.ts'
 import { withPrivateFiles } from '../shared/private-files.ts'
 import { pager } from '../../platform/shell.ts'
 import { CONSOLE_OPTIONS } from '../shared/servers/console.ts'
@@ -67,7 +77,14 @@ export const clusterDeclaration = {
       multiple: true,
       value: 'KEY=VALUE',
       actions: ['start', 'hand-over'],
-      doc: 'Set a configuration key on every node and remember it for later starts. Replaces all remembered settings (repeatable)',
+      doc: 'Set a configuration key on every node and remember it for later starts (repeatable)',
+    },
+    unset: {
+      type: 'string',
+      multiple: true,
+      value: 'KEY',
+      actions: ['start', 'hand-over'],
+      doc: 'Remove a remembered setting (repeatable)',
     },
     like: {
       ...LIKE_OPTION,
@@ -167,7 +184,7 @@ export async function cluster(
     if (action === 'start') return await start({ unsecured, context }, directory, options)
     if (action === 'hand-over') {
       const { handOver } = await import('./hand-over/command.ts')
-      const launching = { ...launchOptionsOf(options), voters: undefined, directory }
+      const launching = { ...launchOptionsOf(context, directory, options), voters: undefined }
       return await handOver(context, options, launching, nodes.map(Number))
     }
     return await command(context, directory, { name: action as Command['name'], nodes, options })
@@ -204,9 +221,9 @@ async function start(
   directory: string,
   options: Options,
 ): Promise<number> {
-  warnOfIgnoredVariables(context)
+  warnOfIgnoredVariables(context, TOKEN_VARIABLE)
   const host = options.host === undefined ? undefined : hostIn('--host', options.host)
-  const launching = { ...launchOptionsOf(options), host, directory }
+  const launching = { ...launchOptionsOf(context, directory, options), host }
   const seeded =
     options.seed === undefined
       ? launching
@@ -246,7 +263,7 @@ async function command(
   return 0
 }
 
-function launchOptionsOf(options: Options) {
+function launchOptionsOf({ fs }: CommandContext, directory: string, options: Options) {
   const voters = options.nodes === undefined ? undefined : Number(options.nodes)
   if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MAX_VOTERS)) {
     throw usageFailure(
@@ -255,8 +272,21 @@ function launchOptionsOf(options: Options) {
     )
   }
   const port = options.port === undefined ? undefined : portNumber('--port', options.port)
-  const [like] = likeSettings(options.like)
-  return { voters, port, set: options.set, like, json: options.json, console: options }
+  const set = [...options.set, ...likeSettings(options.like)]
+  const { unset, json } = options
+  for (const key of unset) {
+    if (set.some((setting) => keyOf(setting) === key)) {
+      throw usageFailure(`Cannot both set and unset ${key}.`)
+    }
+    if (brokerKey(withoutListenerPrefix(key)) !== undefined) continue
+    const remembered = readPlan(fs, directory)?.set.map(keyOf) ?? []
+    if (remembered.includes(key)) continue
+    throw usageFailure(
+      `Unknown configuration key ${keyOf(key)} (from --unset). The cluster remembers ` +
+        `${remembered.length === 0 ? 'no settings' : remembered.join(', ')}.`,
+    )
+  }
+  return { directory, voters, port, set, unset, json, console: options }
 }
 
 function noCluster(directory: string): StartFailure {

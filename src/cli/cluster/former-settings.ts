@@ -10,7 +10,14 @@ import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
 import { SECURITY_PROTOCOLS } from '../../config/listeners.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { ADD_ON_NOTE } from './add-ons.ts'
-import { type PreflightFinding, joinNames, note, obstacle, risk } from './hand-over/findings.ts'
+import {
+  type PreflightFinding,
+  exposure,
+  joinNames,
+  note,
+  obstacle,
+  risk,
+} from './hand-over/findings.ts'
 import {
   addressText,
   clientAddress,
@@ -125,7 +132,7 @@ function listenerFindings(
     const isExplicit = [...config.explicit.keys()].some((name) => name.endsWith('ssl.client.auth'))
     if (!before.includes('SSL') || isExplicit) return []
     return [
-      risk(
+      exposure(
         'The broker may have required client certificates, and a cluster node does not ' +
           'inherit that setting. Pass --set ssl.client.auth=required to require them, or ' +
           '--set ssl.client.auth=none to accept clients without one.',
@@ -177,7 +184,11 @@ function authorizerFindings(
   // An authorizer without ACLs admits only super users and leaves no trace in the metadata log.
   const knewAll = protocols.length > 0 && !protocols.includes('PLAINTEXT')
   return knewAll
-    ? [risk(`The broker may have used an authorizer that allowed only super users, but ${advice}`)]
+    ? [
+        exposure(
+          `The broker may have used an authorizer that allowed only super users, but ${advice}`,
+        ),
+      ]
     : []
 }
 

@@ -10,7 +10,7 @@ import { apacheScript, SAMSA } from './plan.ts'
 export function readyText(
   { directory, nodes }: LauncherStatus,
   took: number,
-  consolePort?: number,
+  { port, password }: { port?: number | undefined; password?: string | undefined } = {},
   commandConfig?: string,
 ): string {
   const [first] = nodes
@@ -20,7 +20,11 @@ export function readyText(
         `  node ${id}     ${address}${program === SAMSA ? '' : `  ${program}`}\n`,
     )
     .join('')
-  const page = consolePort === undefined ? '' : `  console    http://localhost:${consolePort}\n`
+  const page =
+    (port === undefined ? '' : `  console    http://localhost:${port}\n`) +
+    (password === undefined
+      ? ''
+      : `  password   ${password} (set SAMSA_TOKEN to choose your own)\n`)
   const target = { bootstrap: bootstrapOf(first!.address), commandConfig }
   const config = commandConfig === undefined ? '' : ` --command-config ${shellWord(commandConfig)}`
   const ready = nodes.length === 1 ? '1 node is ready' : `${nodes.length} nodes are ready`

@@ -11,11 +11,10 @@ import { GONE } from '../../../storage/fs/node-pin.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { ConsolePort } from '../process/console-port.ts'
-import { notice } from '../shared/notice.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { Address } from '../../net/network.ts'
 import { withProgramName } from '../shared/hints.ts'
-import { type ConsoleFlags, hasConsole, openConsole } from '../shared/servers/console.ts'
+import { type ConsoleFlags, openConsole } from '../shared/servers/console.ts'
 import { addOnCommands } from './add-ons.ts'
 import { findApache, runningApache, startApache } from './apache-process.ts'
 import { type Command, type Control, controlSocket, sendCommand, serveCommands } from './control.ts'
@@ -32,7 +31,8 @@ import {
   minIsrOf,
   MAX_NODES,
   MAX_VOTERS,
-  setsMinIsr,
+  changedKeys,
+  controllerAddress,
   settingsFile,
   nodeIds,
   withDataDirOption,
@@ -50,11 +50,9 @@ import { swap, tryWritePlan } from './swap.ts'
 import { formatFinding } from '../../telemetry/finding.ts'
 import { printable } from '../../../base/printable.ts'
 import { keepUserFiles } from '../shared/user-files.ts'
-import { warnOfEdits } from './dropped-settings.ts'
-
-const OPEN_CONSOLE =
-  'The console has no password, so every local user can act as the user in --command-config. ' +
-  'Add --set samsa.token=PASSWORD or --no-console.'
+import { notice } from '../shared/notice.ts'
+import { addVoter, enableDynamicQuorum, formatAddedVoter } from './vote.ts'
+import { consoleToken, hasCredentials, type PortToken } from '../shared/port-token.ts'
 
 export interface LaunchOptions extends PlanOptions {
   readonly directory: string
@@ -83,6 +81,7 @@ export interface Processes extends Required<Pick<ClusterNodesOptions, 'find'>> {
 export interface LauncherStatus {
   readonly clusterId: string
   readonly directory: string
+  readonly schemaRegistryUrl?: string
   readonly nodes: readonly {
     readonly id: number
     readonly address: string
@@ -95,6 +94,8 @@ export interface LauncherStatus {
     readonly isByHand?: true
   }[]
 }
+
+type NodeStatus = LauncherStatus['nodes'][number]
 
 /**
  * Like sendCommand, but if no launcher is running and Apache Kafka runs some nodes, this process
@@ -166,6 +167,7 @@ export class Launcher {
   #server: Control | undefined
   #failure: StartFailure | undefined
   #console: ConsolePort | undefined
+  #token: PortToken | undefined
 
   constructor(
     context: CommandContext,
@@ -178,8 +180,12 @@ export class Launcher {
     this.#plan = plan
     this.#nodes = new ClusterNodes({
       clock: context.clock,
-      start: (id, events) =>
-        (this.#plan.apache?.[id] === undefined ? processes.samsa : processes.apache)(id, events),
+      start: (id, events) => {
+        if (this.#plan.apache?.[id] !== undefined) return processes.apache(id, events)
+        if (this.#plan.joined?.includes(id))
+          formatAddedVoter(context, options.directory, this.#plan, id)
+        return processes.samsa(id, events)
+      },
       find: processes.find,
       changed: (node, text) => {
         if (this.#printsEvents) context.log(`[node ${node}] ${printable(text)}\n`)
@@ -385,7 +391,6 @@ export class Launcher {
     const unwritten = (): void => {
       this.#isPlanUnsaved = true
     }
-    warnOfEdits(this.#context, directory, this.#plan)
     this.#swappingNodeId = node
     // Samsa nodes exit with the launcher, and the Apache Kafka nodes should not keep running
     // without them.
@@ -417,16 +422,19 @@ export class Launcher {
    * and names a node that has to be started.
    */
   async #restart(node: number): Promise<unknown> {
+    const planned = this.#status()
     const restarted = this.#nodes.restart(node)
-    const plan = this.#plan
-    const voters = nodeIds(plan).filter((id) => isVotingNode(plan, id)).length
-    const all = this.#nodes.list()
-    const others = all.filter(({ id }) => id !== node && isVotingNode(plan, id))
-    const running = others.filter(({ state }) => state === 'running' || state === 'starting')
-    const count = running.length + (isVotingNode(plan, node) ? 1 : 0)
+    // The failure is handled below, possibly after a request.
+    restarted.catch(() => undefined)
+    const isUp = ({ id, state }: NodeStatus): boolean =>
+      id === node || state === 'running' || state === 'starting'
+    const isShort = planned.nodes.some((one) => one.votes && !isUp(one))
+    const all = (isShort && this.#plan.joined ? await this.#withRealVoters() : planned).nodes
+    const voters = all.filter(({ votes }) => votes)
+    const count = voters.filter(isUp).length
     const text = `Node ${node} is running again.`
     const isRejected = !all.some(({ id, isByHand }) => id === node && isByHand !== true)
-    if (count > voters / 2 || isRejected) {
+    if (count > voters.length / 2 || isRejected) {
       await restarted
       return this.#logAndReply({ event: 'restarted', node }, text)
     }
@@ -437,13 +445,20 @@ export class Launcher {
         this.#report({ event: 'not restarted', node, why }, why)
       },
     )
-    const missing = others.find((other) => !running.includes(other))!
+    const missing = voters.find((voter) => !isUp(voter))!
     const go = `samsa cluster ${missing.state === 'paused' ? 'resume' : 'restart'} ${missing.id}`
     return this.#logAndReply(
       { event: 'waiting', node },
-      `Node ${node} is waiting for a quorum: only ${count} of ${voters} controllers are ` +
+      `Node ${node} is waiting for a quorum: only ${count} of ${voters.length} controllers are ` +
         `running. Run '${go}' to bring another controller back online.`,
     )
+  }
+
+  /** A voter may have been removed since it was started as one. */
+  async #withRealVoters(): Promise<LauncherStatus> {
+    const observer = new (await import('./view.ts')).Observer(this.#context)
+    const { status } = await observer.look(this.#status()).finally(() => observer.close())
+    return status
   }
 
   /**
@@ -451,8 +466,9 @@ export class Launcher {
    * the setting is stored there, and the value in the properties files has no effect.
    */
   async #updateMinIsr(): Promise<void> {
-    const { set, directory } = this.#options
-    if (this.#plan.growing === undefined && !setsMinIsr(set)) return
+    const { directory } = this.#options
+    const isChanged = changedKeys(this.#options).has('min.insync.replicas')
+    if (this.#plan.growing === undefined && !isChanged) return
     const { clock, network } = this.#context
     const minimum = minIsrOf(this.#plan, directory)
     try {
@@ -540,16 +556,14 @@ export class Launcher {
     const { clock, pause, network } = this.#context
     const bootstrap = voting.map((id) => clientAddress(this.#plan, id))
     const clientOptions = { network: await network(), clock, pause, bootstrap }
-    const { awaitVote, enableDynamicQuorum } = await import('./vote.ts')
     await enableDynamicQuorum(clientOptions)
     const id = first + nodes
     this.#plan = { ...this.#plan, nodes: nodes + 1, joined: [...joined, id] }
     await this.#startAdded(id)
-    await awaitVote(clientOptions, id)
+    const count = await addVoter(clientOptions, id, controllerAddress(this.#plan, id))
     const address = addressText(clientAddress(this.#plan, id))
     const text =
-      `Node ${id} has joined at ${address}. The controller quorum now has ` +
-      `${voting.length + 1} voters.`
+      `Node ${id} has joined at ${address}. The controller quorum now has ` + `${count} voters.`
     return this.#logAndReply({ event: 'added', node: id, address, votes: true }, text)
   }
 
@@ -569,7 +583,8 @@ export class Launcher {
       if (isByHand !== true) return { ...node, program: programName(apache) }
       return { ...node, program: APACHE_KAFKA, isByHand }
     })
-    return { clusterId, directory: this.#options.directory, nodes }
+    const { directory, registry } = this.#options
+    return { clusterId, directory, nodes, ...(registry && { schemaRegistryUrl: registry.url }) }
   }
 
   /** Logs the event and returns it as the reply to the `samsa cluster` command that caused it. */
@@ -595,12 +610,12 @@ export class Launcher {
     const { port } = clientAddress(this.#plan, this.#plan.first)
     const isSecured = config.listeners.find((one) => one.port === port)?.protocol !== 'PLAINTEXT'
     const commandConfig = isSecured ? this.#options.console['command-config'] : undefined
-    const isEnabled = !requested['no-console'] && hasConsole(this.#context, config, requested)
-    if (isEnabled && commandConfig !== undefined && !config.get('samsa.token'))
-      this.#context.error(notice(OPEN_CONSOLE))
+    const holdsCredentials = isSecured && hasCredentials(this.#context.clientProperties)
+    this.#token ??= consoleToken(this.#context, holdsCredentials, config.get('samsa.token'))
     return openConsole(this.#context, requested, {
       config,
       commandConfig,
+      token: this.#token?.text,
       addresses: nodeIds(this.#plan).map((id) => clientAddress(this.#plan, id)),
       queryNodes: (query) => {
         if (query.about !== 'programs') return this.#nodes.query(query)
@@ -627,11 +642,12 @@ export class Launcher {
     const file = this.#options.console['command-config']
     const addOns =
       this.#plan.nodes === 1 ? `\n${addOnCommands(this.#plan, status.directory, file)}\n` : ''
-    const schemaRegistryUrl = this.#options.registry?.url
+    const { schemaRegistryUrl } = status
     const more =
       schemaRegistryUrl === undefined ? addOns : `\nSchema registry: ${schemaRegistryUrl}\n`
-    const text = readyText(status, took, consolePort, file) + more
-    this.#report({ event: 'ready', ...status, consolePort, schemaRegistryUrl, took }, text)
+    const password = consolePort !== undefined && this.#token?.isNew ? this.#token.text : undefined
+    const text = readyText(status, took, { port: consolePort, password }, file) + more
+    this.#report({ event: 'ready', ...status, consolePort, password, took }, text)
     this.#printsEvents = !this.#options.json
     if (this.#printsEvents) this.#context.limitLog?.()
   }

@@ -9,7 +9,7 @@ import type { CommandContext } from '../shared/context.ts'
 import { addOnCommands } from './add-ons.ts'
 import { formerFindings, formerRetentionFindings } from './former-settings.ts'
 import { type PreflightFinding, obstacle } from './hand-over/findings.ts'
-import { checkPlan, type ClusterPlan, configOf, nodeIds, readPlan } from './plan.ts'
+import { checkPlan, type ClusterPlan, configOf, keyOf, nodeIds, readPlan } from './plan.ts'
 import { RETENTION_KEYS, retentionFindings } from './retention-check.ts'
 import { formerPort } from './secure-listener.ts'
 
@@ -17,8 +17,8 @@ type Machine = Pick<CommandContext, 'fs' | 'clock' | 'random'>
 
 /**
  * Checks a `samsa cluster start` that has new settings or converts a single broker (`before` is
- * then undefined). Returns warnings. Throws StartFailure if the nodes would not start or would lose
- * records to the default retention.
+ * then undefined). Returns warnings. Throws StartFailure if the nodes would not start, would lose
+ * records to the default retention, or would admit clients that the broker rejected.
  */
 export function checkChangedStart(
   context: CommandContext,
@@ -26,21 +26,26 @@ export function checkChangedStart(
   before: ClusterPlan | undefined,
   plan: ClusterPlan,
 ): string[] {
-  const findings = [
-    ...startFindings(context, directory, plan),
-    ...(before === undefined
-      ? formerRetentionFindings(context, directory, plan)
-      : retentionChangeFindings(context, directory, before, plan)),
-  ]
-  const fatal = findings.find(({ kind }) => kind === 'obstacle')
-  if (fatal !== undefined) throw usageFailure(fatal.text)
-  if (before !== undefined) return findings.map(({ text }) => text)
-  const lost = formerFindings(context, directory, plan).filter(({ kind }) => kind !== 'note')
-  const warnings = [...findings, ...lost].map(({ text }) => text)
+  rejectIfUnsafe(startFindings(context, directory, plan))
+  const findings =
+    before === undefined
+      ? [
+          ...formerRetentionFindings(context, directory, plan),
+          ...formerFindings(context, directory, plan),
+        ]
+      : retentionChangeFindings(context, directory, before, plan)
+  rejectIfUnsafe(findings)
+  const warnings = findings.filter(({ kind }) => kind !== 'note').map(({ text }) => text)
+  if (before !== undefined) return warnings
   // For a cluster with one node, the launcher already prints the add-on commands at every start.
   return plan.nodes === 1
     ? warnings
     : [...warnings, addOnCommands(plan, directory, context.commandConfig)]
+}
+
+function rejectIfUnsafe(findings: readonly PreflightFinding[]): void {
+  const fatal = findings.filter(({ kind, exposes }) => kind === 'obstacle' || exposes === true)
+  if (fatal.length > 0) throw usageFailure(fatal.map(({ text }) => text).join('\n'))
 }
 
 /**
@@ -85,11 +90,7 @@ export function startFindings(
   }
 }
 
-/**
- * Reports the records that a cluster would lose because its retention settings change. --set
- * replaces all earlier settings, so a retention setting that is not repeated falls back to the
- * default. Throws StartFailure.
- */
+/** Reports the records that a cluster would lose to new retention settings. Throws StartFailure. */
 export function retentionChangeFindings(
   machine: Machine,
   directory: string,
@@ -98,7 +99,7 @@ export function retentionChangeFindings(
 ): PreflightFinding[] {
   const retentionOf = ({ set }: ClusterPlan): string =>
     set
-      .filter((setting) => RETENTION_KEYS.has(setting.split('=')[0]!.trim()))
+      .filter((setting) => RETENTION_KEYS.has(keyOf(setting)))
       .toSorted()
       .join('\n')
   if (retentionOf(before) === retentionOf(after)) return []

@@ -185,9 +185,10 @@ export interface PlanOptions {
   readonly voters: number | undefined
   /** The first node's port. Defaults to the previous value, or 9092. */
   readonly port: number | undefined
+  /** The key=value settings from --set and --like. Each replaces the remembered one of its key. */
   readonly set: readonly string[]
-  /** The key=value setting from --like. Unlike `set`, it keeps the other remembered settings. */
-  readonly like?: string | undefined
+  /** The keys of the remembered settings to remove. */
+  readonly unset?: readonly string[]
   /** The host to listen on. Defaults to the previous value, or localhost. */
   readonly host?: string | undefined
 }
@@ -237,13 +238,22 @@ export function likeOf({ set }: ClusterPlan): string | null {
   return setting?.replace(LIKE_SETTING, '').trim() ?? null
 }
 
-function settingsFor(
+/** Returns the remembered settings with the requested changes. */
+export function settingsFor(
   before: ClusterPlan | undefined,
-  { set, like }: PlanOptions,
+  requested: Pick<PlanOptions, 'set' | 'unset'>,
 ): readonly string[] {
-  const settings = set.length > 0 ? set : (before?.set ?? [])
-  if (like === undefined) return settings
-  return [...settings.filter((setting) => !LIKE_SETTING.test(setting)), like]
+  const changed = changedKeys(requested)
+  const kept = (before?.set ?? []).filter((setting) => !changed.has(keyOf(setting)))
+  return [...kept, ...requested.set]
+}
+
+export function changedKeys({ set, unset = [] }: Pick<PlanOptions, 'set' | 'unset'>): Set<string> {
+  return new Set([...set.map(keyOf), ...unset])
+}
+
+export function keyOf(setting: string): string {
+  return setting.split('=', 1)[0]!.trim()
 }
 
 /**
@@ -304,11 +314,6 @@ export function configOf(plan: ClusterPlan, directory: string, id: number): Brok
 /** Returns min.insync.replicas from the nodes' settings. */
 export function minIsrOf(plan: ClusterPlan, directory: string): string {
   return configOf(plan, directory, plan.first).text('min.insync.replicas') ?? '1'
-}
-
-/** Whether the --set options include min.insync.replicas. */
-export function setsMinIsr(set: readonly string[]): boolean {
-  return set.some((setting) => /^\s*min\.insync\.replicas\s*=/.test(setting))
 }
 
 /**
@@ -457,11 +462,8 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
   // in the metadata log.
   const quorum =
     plan.joined?.includes(id) === true
-      ? [
-          `controller.quorum.bootstrap.servers=${servers.join(',')}`,
-          'controller.quorum.auto.join.enable=true',
-        ]
-      : [`controller.quorum.voters=${voters.join(',')}`]
+      ? `controller.quorum.bootstrap.servers=${servers.join(',')}`
+      : `controller.quorum.voters=${voters.join(',')}`
   const listeners = [`PLAINTEXT://${addressText(clientAddress(plan, id))}`]
   if (isVoter) listeners.push(`CONTROLLER://${controller(id)}`)
   if (plan.secure !== undefined) {
@@ -479,7 +481,7 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
     `node.id=${id}`,
     `listeners=${listeners.join(',')}`,
     'controller.listener.names=CONTROLLER',
-    ...quorum,
+    quorum,
     `samsa.cluster.id=${plan.clusterId}`,
     // The path is absolute, because a node may be started manually from any directory.
     `log.dirs=${plan.hasUnescapedPaths === true ? data : propertyValue(directoryEntry(data))}`,

@@ -1,9 +1,14 @@
 // Implements `samsa cluster start --schema-registry-port`. The registry runs in the launcher's
 // process, so it stays available while any node is killed.
 import { createLogger } from '../../../base/logger.ts'
-import { StartFailure } from '../../../base/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
+import type { RestGuard } from '../../net/rest/port.ts'
+import { clientSecurity, withJaasFile } from '../../security/client-security.ts'
+import { storeReader } from '../../security/configured-stores.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { hasCredentials } from '../shared/port-token.ts'
+import { clusterLogins, type LoginCluster } from '../shared/servers/cluster-logins.ts'
 import { REGISTRY_DEFAULTS, startRegistry, takePort } from '../shared/servers/registry-parts.ts'
 import { localUrl } from '../shared/servers/rest-ports.ts'
 import { clientAddress, type ClusterPlan, likeOf, nodeIds } from './plan.ts'
@@ -15,7 +20,7 @@ export interface ClusterRegistry {
   close(): Promise<void>
 }
 
-/** The port has no authentication, so it accepts only local connections. */
+/** The port has no TLS, so it accepts only local connections. */
 const HOST = '127.0.0.1'
 
 /** Opens the port. `secured` has the settings of --command-config. Rejects with StartFailure. */
@@ -27,7 +32,15 @@ export async function openRegistry(
   const { clock } = plain
   const log = createLogger({ level: 'warn', clock, write: plain.error })
   const network = await plain.network()
-  const guard = { identify: () => ({ mayWrite: () => true }), tls: undefined }
+  const security = await loginSecurity(secured)
+  // The bootstrap servers are known once the nodes run. Until then, callers wait.
+  let setLogins!: (logins: RestGuard['identify']) => void
+  const logins = new Promise<RestGuard['identify']>((resolve) => (setLogins = resolve))
+  const identify: RestGuard['identify'] =
+    security === undefined
+      ? () => ({ mayWrite: () => true })
+      : async (caller) => (await logins)(caller)
+  const guard = { identify, tls: undefined }
   const address = { host: HOST, port: number }
   const port = await takePort(
     { network, clock, log, address, guard, ownName: undefined },
@@ -40,6 +53,7 @@ export async function openRegistry(
     url: localUrl('http', bound),
     async start(plan) {
       const bootstrap = nodeIds(plan).map((id) => clientAddress(plan, id))
+      if (security !== undefined) setLogins(clusterLogins(plain, { network, bootstrap, security }))
       started = startRegistry(
         plain,
         { network: await secured.network(), bootstrap },
@@ -61,4 +75,24 @@ export async function openRegistry(
     },
     close: () => (closing ??= port.close().then(() => started?.registry.close())),
   }
+}
+
+/** With credentials, the registry must not become a way around the cluster's authentication. */
+async function loginSecurity(
+  context: CommandContext,
+): Promise<LoginCluster['security'] | undefined> {
+  const { clientProperties = new Map<string, string>(), environment, fs } = context
+  if (!hasCredentials(clientProperties)) return undefined
+  // This reports invalid settings.
+  await context.network()
+  const { tls, login } = await clientSecurity(
+    withJaasFile(clientProperties, environment),
+    storeReader(fs),
+  )
+  if (login !== undefined && login.mechanism !== 'OAUTHBEARER') return { tls, login }
+  throw usageFailure(
+    '--schema-registry-port can authenticate its callers only if --command-config uses SASL ' +
+      'PLAIN or SCRAM. Run the schema-registry command instead, with HTTPS and client certificates, ' +
+      'or with --set authentication.method=NONE to admit every local user.',
+  )
 }

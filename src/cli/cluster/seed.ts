@@ -4,7 +4,7 @@ import { loadSeed } from '../../addons/seed/load.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { retentionSettings, seedCluster } from '../shared/servers/seeding.ts'
 import type { LaunchOptions } from './launcher.ts'
-import { clientAddress, nodeIds, readPlan } from './plan.ts'
+import { clientAddress, keyOf, nodeIds, readPlan, settingsFor } from './plan.ts'
 
 /** Validates the folder, and returns launch options that apply it. Rejects with StartFailure. */
 export async function withSeed(
@@ -14,12 +14,9 @@ export async function withSeed(
 ): Promise<LaunchOptions> {
   const { fs, clock } = context
   const log = createLogger({ level: 'info', clock, write: context.error })
-  // Any --set replaces all remembered settings, so repeat those when adding one.
-  const set = options.set.length > 0 ? options.set : (readPlan(fs, options.directory)?.set ?? [])
+  const set = settingsFor(readPlan(fs, options.directory), options)
   const brokerSetting = (name: string): string | undefined => {
-    const found = [...set, options.like ?? ''].findLast(
-      (setting) => setting.split('=', 1)[0]!.trim() === name,
-    )
+    const found = set.findLast((setting) => keyOf(setting) === name)
     return found?.slice(found.indexOf('=') + 1).trim()
   }
   const progress = (message: string): void => log.info(message)
@@ -28,7 +25,7 @@ export async function withSeed(
   const added = brokerSetting('samsa.record.age') === undefined ? retentionSettings(seed) : []
   return {
     ...options,
-    set: added.length > 0 ? [...set, ...added] : options.set,
+    set: [...options.set, ...added],
     seed: async (plan, stopped, registry) => {
       const bootstrap = nodeIds(plan).map((id) => clientAddress(plan, id))
       const target = { bootstrap, commandConfig: context.commandConfig }

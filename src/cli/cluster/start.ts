@@ -13,6 +13,7 @@ import { sendCommand } from './control.ts'
 import { Launcher, type LaunchOptions } from './launcher.ts'
 import {
   apacheSettingsFile,
+  changedKeys,
   checkPlan,
   type ClusterPlan,
   configOf,
@@ -31,7 +32,7 @@ import {
 import { stopOrphanedNodes } from './process.ts'
 import { rejectIfRetired } from './retirement.ts'
 import { keepUserFiles } from '../shared/user-files.ts'
-import { droppedSettingsWarning, warnOfEdits } from './dropped-settings.ts'
+import { rejectEdits } from './edited-files.ts'
 
 export async function launch(context: CommandContext, options: LaunchOptions): Promise<number> {
   const { directory } = options
@@ -79,16 +80,16 @@ async function preparePlan(context: CommandContext, options: LaunchOptions): Pro
   }
   if (before?.joined !== undefined && plan.port !== before.port)
     (await import('./new-settings.ts')).checkVoterPort(context, directory, before, plan.port)
-  const edits = before === undefined ? [] : warnOfEdits(context, directory, before, plan)
+  const changed = changedKeys(options)
+  if (before !== undefined) rejectEdits(fs, directory, [before, plan], changed)
   const warnings = [...checkPlan(plan, directory), ...warningsOf(plan, options)]
   // A hand-over, which sets `whenReady`, has already checked the changed settings.
-  const isChanged = before === undefined ? alone !== undefined : options.set.length > 0
-  if ((isChanged || edits.length > 0) && options.whenReady === undefined) {
+  const isChanged = before === undefined ? alone !== undefined : changed.size > 0
+  if (isChanged && options.whenReady === undefined) {
     const { checkChangedStart } = await import('./new-settings.ts')
-    const edited = before && { ...before, set: [...before.set, ...edits] }
-    warnings.push(...checkChangedStart(context, directory, edited, plan))
+    warnings.push(...checkChangedStart(context, directory, before, plan))
   }
-  for (const warning of [...warnings, ...droppedSettingsWarning(before?.set ?? [], plan.set)]) {
+  for (const warning of warnings) {
     context.error(`samsa: ${withProgramName(warning, program)}\n`)
   }
   for (const id of nodeIds(plan).filter((each) => hasOtherSettings(fs, directory, plan, each))) {
@@ -125,8 +126,9 @@ async function writeFiles(
   return plan
 }
 
-function warningsOf(plan: ClusterPlan, { directory, set }: LaunchOptions): string[] {
-  const unreached = (set.length > 0 ? Object.keys(plan.apache ?? {}) : []).map(
+function warningsOf(plan: ClusterPlan, options: LaunchOptions): string[] {
+  const { directory } = options
+  const unreached = (changedKeys(options).size > 0 ? Object.keys(plan.apache ?? {}) : []).map(
     (id) =>
       `--set does not apply to node ${id}, because Apache Kafka runs it. Edit ` +
       `${apacheSettingsFile(directory, Number(id))} instead.`,

@@ -62,7 +62,10 @@ export class Observer {
         const client = await this.#clientOf(address)
         const { topics } = await client.send(Metadata, { topics: null })
         // Without a quorum, a broker still returns topic metadata but cannot reach a controller.
-        const controller = await controllerOf(client, status).catch(() => ({ id: -1, epoch: -1 }))
+        const quorum = await quorumOf(client, status).catch(() => ({
+          status,
+          controller: NO_CONTROLLER,
+        }))
         const ends = await this.#highWatermarks(status, topics)
         const partitions = topics.flatMap(({ name, isInternal, partitions: all }) =>
           all.map((partition) => {
@@ -79,7 +82,7 @@ export class Observer {
           }),
         )
         partitions.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
-        return { status, controller, partitions }
+        return { ...quorum, partitions }
       } catch {
         // Try the next node. The node table already shows which nodes are down.
         await this.#closeClient(address)
@@ -147,13 +150,25 @@ export class Observer {
 
 type Topics = Awaited<ReturnType<Client['metadata']>>['topics']
 
-async function controllerOf(client: Client, { nodes }: LauncherStatus): Promise<ControllerView> {
+const NO_CONTROLLER = { id: -1, epoch: -1 }
+
+/** The launcher knows only which nodes were started as voters, so this corrects its status. */
+async function quorumOf(
+  client: Client,
+  status: LauncherStatus,
+): Promise<Omit<ClusterView, 'partitions'>> {
   const response = await client.send(DescribeQuorum, METADATA_LOG)
   const found = response.topics[0]?.partitions[0]
   const voters = found?.currentVoters ?? []
+  const nodes = status.nodes.map((node) =>
+    voters.length === 0
+      ? node
+      : { ...node, votes: voters.some(({ replicaId }) => replicaId === node.id) },
+  )
   const hasOthers = voters.some(({ replicaId }) => !nodes.some(({ id }) => id === replicaId))
   const leader = { id: found?.leaderId ?? -1, epoch: found?.leaderEpoch ?? -1 }
-  return hasOthers ? { ...leader, hasOtherVoters: true } : leader
+  const controller: ControllerView = hasOthers ? { ...leader, hasOtherVoters: true } : leader
+  return { status: { ...status, nodes }, controller }
 }
 
 /**

@@ -35,6 +35,7 @@ import { clustersOf, type NamedCluster, registryOf, isConsoleKey } from './clust
 import { listenOnFreePort } from '../process/free-port.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { produceHello, withProgramName } from '../shared/hints.ts'
+import { consoleToken, hasCredentials } from '../shared/port-token.ts'
 import { version } from '../shared/version.ts'
 
 export const consoleDeclaration = {
@@ -102,28 +103,35 @@ export async function runConsole(
   const shown = new Map<string, ConsoleOptions>()
   for (const cluster of clusters) {
     const registry = (isHanded && context.environment[REGISTRY_ACCESS]) || cluster.registry
-    const own = await optionsOf(context, { ...cluster, registry }, clusters.length === 1)
-    shown.set(cluster.name, { ...own, queryNodes, shownRegistryUrl: cluster.registry })
+    const settings = await optionsOf(context, { ...cluster, registry }, clusters.length === 1)
+    shown.set(cluster.name, { ...settings, queryNodes, shownRegistryUrl: cluster.registry })
   }
   const console = new ConsoleServer(shown, path.join(builtFiles(), 'pages/console'))
-  const token = isHanded ? context.environment[PAGE_TOKEN] : undefined
+  const own = isHanded ? undefined : consoleToken(context, clusters.some(holdsCredentials))
+  const token = isHanded ? context.environment[PAGE_TOKEN] : own?.text
   const server = httpServer(context, (request, response) => {
     if (token === undefined || hasToken(request, token)) void console.serve(request, response)
     else
       response
         .writeHead(401, BASIC_CHALLENGE)
-        .end('The console requires a password. Use samsa.token, or the one printed at startup.')
+        .end('The console requires a password. Use SAMSA_TOKEN, or the one printed at startup.')
   })
   if (isHanded) await serveIpcConnections(server)
   else {
     const address = await listenOnFreePort(server, '127.0.0.1', port)
-    context.out(`console  http://localhost:${address}\n`)
+    const password =
+      own?.isNew === true ? `password ${own.text} (set SAMSA_TOKEN to choose your own)\n` : ''
+    context.out(`console  http://localhost:${address}\n${password}`)
     await context.stopSignal()
   }
   server.close()
   server.closeAllConnections()
   await console.close()
   return 0
+}
+
+function holdsCredentials({ properties, registry = '' }: NamedCluster): boolean {
+  return hasCredentials(properties) || registry.includes('@')
 }
 
 async function optionsOf(

@@ -25,6 +25,15 @@ async function checked(bench: BrokerHarness, words: string[], environment = {}) 
   return `${context.printed.out}${end}`
 }
 
+/** Returns the error of `samsa cluster start`, which must leave the directory unchanged. */
+async function rejectedStart({ memory: fs, clock }: BrokerHarness, ...words: string[]) {
+  const before = fs.readdir(DATA)
+  const start = ['start', '--nodes=1', '--data-dir', DATA, ...words]
+  const end = await cluster(fakeContext({ fs, clock }), start).catch((error) => error.message)
+  expect(fs.readdir(DATA)).toEqual(before)
+  return end
+}
+
 const set = (...settings: string[]) => settings.flatMap((one) => ['--set', one])
 
 test('rejects ACLs without an authorizer, even with --force', async () => {
@@ -37,6 +46,7 @@ test('rejects ACLs without an authorizer, even with --force', async () => {
   )
   expect(text).toContain('No node was moved')
   await bench.broker.stop()
+  expect(await rejectedStart(bench.broker)).toContain('Set authorizer.class.name and super.users')
   for (const authorizer of [WITH_ACLS[4]!, 'authorizer.class.name=']) {
     expect(await checked(bench.broker, ['--force', ...set(authorizer)])).toContain(
       'All checks passed',
@@ -64,6 +74,8 @@ test('does not turn a broker that required authentication into an open one', asy
   expect(await checked(bench, ['--force', ...set(...logins)])).toMatch(
     /^obstacle +.*--command-config/m,
   )
+  expect(await rejectedStart(bench)).toMatch(/SASL_PLAINTEXT.*security.protocol.map.*authorizer/s)
+  expect(await rejectedStart(bench, ...set(...logins))).toContain('--set authorizer.class.name=')
   writeFile(bench.memory, '/client.properties', Buffer.from(''))
   const client = ['--command-config', '/client.properties']
   expect(await checked(bench, [...client, ...set(...logins)])).toMatch(
@@ -91,7 +103,7 @@ test('reports environment variables and log directories that would be left behin
 const DAY_MS = 86_400_000
 
 /** A stopped broker without a retention limit, whose records are 30 days old. */
-async function brokerWithOldRecords(prepare = (_link) => {}) {
+async function brokerWithOldRecords(prepare = (_link) => {}, { areFilesNew = false } = {}) {
   const bench = await BrokerHarness.start({
     epoch: START_TIME + 30 * DAY_MS,
     set: ['log.retention.ms=-1'],
@@ -114,6 +126,9 @@ async function brokerWithOldRecords(prepare = (_link) => {}) {
   }
   prepare(link)
   await bench.stop()
+  for (const name of areFilesNew ? [] : Object.keys(topics).filter((one) => one !== 'empty')) {
+    bench.memory.setModifiedTime(`${DATA}/${name}-0/00000000000000000000.log`, START_TIME)
+  }
   return bench
 }
 
@@ -160,7 +175,10 @@ test('cluster start leaves a single broker unchanged if it would delete records'
 
 /** A stopped cluster of one node with old records, whose stored settings are `settings`. */
 async function clusterWithOldRecords(...settings) {
-  const bench = await brokerWithOldRecords()
+  return asCluster(await brokerWithOldRecords(), settings)
+}
+
+async function asCluster(bench: BrokerHarness, settings: string[]) {
   const { memory: fs } = bench
   const wishes = { voters: 1, port: undefined, set: settings }
   const plan = planFor(undefined, wishes, seededRandom(1))
@@ -168,21 +186,24 @@ async function clusterWithOldRecords(...settings) {
   return bench
 }
 
-test('rejects a --set that drops the stored retention of a cluster', async () => {
+test('keeps the stored retention with another --set, and rejects an --unset that loses records', async () => {
   const bench = await clusterWithOldRecords('log.retention.ms=-1')
   const context = fakeContext({ fs: bench.memory, clock: bench.clock })
-  await expect(
-    cluster(context, ['start', '--data-dir', DATA, ...set('num.partitions=3')]),
-  ).rejects.toThrow('would delete existing records from audit, orders')
+  const unset = ['--unset', 'log.retention.ms']
+  await expect(cluster(context, ['start', '--data-dir', DATA, ...unset])).rejects.toThrow(
+    'would delete existing records from audit, orders',
+  )
   expect(readPlan(bench.memory, DATA)!.set).toEqual(['log.retention.ms=-1'])
-  expect(await checked(bench, set('num.partitions=3'))).toMatch(/^obstacle +.*audit, orders/m)
-  expect(await checked(bench, set('num.partitions=3', 'log.retention.ms=-1'))).toContain(
-    'All checks passed',
+  expect(await checked(bench, unset)).toMatch(/^obstacle +.*audit, orders/m)
+  expect(await checked(bench, set('num.partitions=3'))).toContain('All checks passed')
+  expect(await checked(bench, ['--unset', 'log.retention'])).toContain(
+    'remembers log.retention.ms.',
   )
 })
 
 test('reports records that only samsa.record.age=arrival keeps, which Apache Kafka lacks', async () => {
-  const bench = await clusterWithOldRecords('samsa.record.age=arrival')
+  const bench = await asCluster(await brokerWithOldRecords(undefined, { areFilesNew: true }), [])
+  expect(await checked(bench, set('samsa.shortcuts=false'))).toMatch(/^obstacle +.*audit, orders/m)
   const before = readPlan(bench.memory, DATA)!
   const after = { ...before, set: [...before.set, 'samsa.record.age=timestamp'] }
   const context = fakeContext({ fs: bench.memory, clock: bench.clock })
@@ -218,19 +239,20 @@ test('does not blame the default retention time for a loss to log.retention.byte
 })
 
 test("reports records that exceed their topic's own retention.ms unless they age by arrival", async () => {
-  const bench = await brokerWithOldRecords((link) => {
-    expect(changeConfig(link, 'orders', 'retention.ms', { text: String(DAY_MS) })).toBe(0)
-  })
+  const bench = await brokerWithOldRecords(
+    (link) => {
+      expect(changeConfig(link, 'orders', 'retention.ms', { text: String(DAY_MS) })).toBe(0)
+    },
+    { areFilesNew: true },
+  )
   const unlimited = 'log.retention.ms=-1'
-  expect(await checked(bench, set(unlimited))).toMatch(
+  expect(await checked(bench, set(unlimited, 'samsa.shortcuts=false'))).toMatch(
     /^obstacle +.* from orders: .*samsa\.record\.age/m,
   )
   expect(await checked(bench, set(unlimited, 'samsa.record.age=timestamp'))).toMatch(
     /^risk +.* from orders: /m,
   )
-  expect(await checked(bench, set(unlimited, 'samsa.record.age=arrival'))).toContain(
-    'All checks passed',
-  )
+  expect(await checked(bench, set(unlimited))).toContain('All checks passed')
 })
 
 test('accepts the settings of a start that resumes an interrupted conversion', async () => {

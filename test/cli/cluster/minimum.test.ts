@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { alterMinIsr } from '../../../src/cli/cluster/min-isr.ts'
-import { minIsrOf, setsMinIsr, planFor } from '../../../src/cli/cluster/plan.ts'
+import { minIsrOf, planFor } from '../../../src/cli/cluster/plan.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
@@ -12,8 +12,6 @@ test('reads min.insync.replicas from the start settings', () => {
     minIsrOf(planFor(undefined, { ...wishes, set }, seededRandom(1)), '/c')
   expect(minimum([])).toBe('2')
   expect(minimum(['min.insync.replicas = 3'])).toBe('3')
-  expect(setsMinIsr(['num.partitions=3', 'min.insync.replicas = 3'])).toBe(true)
-  expect(setsMinIsr(['transaction.state.log.min.isr=2'])).toBe(false)
 })
 
 test('alters min.insync.replicas in the metadata only if it is stored there', async () => {

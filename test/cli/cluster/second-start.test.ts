@@ -11,20 +11,44 @@ const start = (cwd: string, ...more: string[]) =>
     ready: /ready after/,
   })
 
-test('names an edit that it drops, and does not lose records to it', async (context) => {
+test('remembers each setting, and does not overwrite an edit', async (context) => {
   skipWithout(context, 'signals')
   const cwd = scratchDirectory()
   const port = await clusterPort()
-  const first = await start(cwd, `--port=${port}`, '--set=min.insync.replicas=1')
-  const input = '{"value":"old","timestamp":1600000000000}'
-  await samsaProcess(['produce', 'old', '--json', '-b', `localhost:${port}`], { input })
+  const first = await start(
+    cwd,
+    `--port=${port}`,
+    '--like=3.9',
+    '--set=num.partitions=2',
+    '--set=broker.rack=a',
+  )
   await first.stop()
   appendFileSync(`${cwd}/samsa-cluster/node1.properties`, 'log.retention.ms=-1\n')
-  await expect(start(cwd)).rejects.toThrow(/edits\s+of\s+log.retention.ms.*would delete existing/s)
+  await expect(start(cwd)).rejects.toThrow(/edits\s+of\s+log.retention.ms/)
   renameSync(`${cwd}/samsa-cluster`, `${cwd}/moved`)
-  const { printed } = await start(cwd, '--data-dir=moved', '--set=log.retention.ms=-1')
-  expect(printed()).toMatch(/min.insync.replicas.*still\sapplies/s)
-  expect(printed()).not.toMatch(/edits|no longer apply/)
+  await start(cwd, '--data-dir=moved', '--set=log.retention.ms=-1', '--unset=broker.rack')
+  expect(JSON.parse(readFileSync(`${cwd}/moved/cluster.json`, 'utf8')).set).toEqual([
+    'num.partitions=2',
+    'samsa.like=3.9',
+    'log.retention.ms=-1',
+  ])
+})
+
+test('a removed voter stays removed, and does not count toward the quorum', async (context) => {
+  skipWithout(context, 'signals')
+  const cwd = scratchDirectory()
+  const port = await clusterPort()
+  const run = async (line: string) => (await samsaProcess(line.split(' '), { cwd })).out
+  const quorum = `kafka metadata-quorum --bootstrap-server localhost:${port}`
+  await start(cwd, `--port=${port}`)
+  expect(await run('cluster add --voter')).toContain('now has 2 voters')
+  const [, id] = /^2\s+(\S+)/m.exec(await run(`${quorum} describe --replication`))!
+  await run(`${quorum} remove-controller --controller-id 2 --controller-directory-id=${id}`)
+  await run('cluster restart 2')
+  await run('cluster stop 2')
+  const status = await run('cluster status')
+  expect(status).toContain('Active controller: node 1')
+  expect(status).not.toContain('No quorum')
 })
 
 test('adding a voter keeps edits, and ties the cluster to its port', async (context) => {
@@ -40,7 +64,9 @@ test('adding a voter keeps edits, and ties the cluster to its port', async (cont
   // Earlier releases saved the port of the failed start. The right port reaches the next check.
   const file = `${cwd}/samsa-cluster/cluster.json`
   writeFileSync(file, readFileSync(file, 'utf8').replace(`: ${port}`, `: ${port + 1}`))
-  await expect(start(cwd, `--port=${port}`, '--set=log.dirs=a,b')).rejects.toThrow('would share')
+  await expect(
+    start(cwd, `--port=${port}`, '--unset=num.partitions', '--set=log.dirs=a,b'),
+  ).rejects.toThrow('would share')
   expect(readFileSync(file, 'utf8')).not.toContain('log.dirs')
 })
 

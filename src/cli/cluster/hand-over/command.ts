@@ -14,7 +14,9 @@ import { formerFindings, formerRetentionFindings } from '../former-settings.ts'
 import { type LauncherStatus, type LaunchOptions, executeCommand } from '../launcher.ts'
 import { launch } from '../start.ts'
 import { retentionChangeFindings, startFindings } from '../new-settings.ts'
+import { rejectEdits } from '../edited-files.ts'
 import {
+  changedKeys,
   apacheScript,
   type ClusterPlan,
   configOf,
@@ -144,7 +146,7 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   )
   const isUp = hasLauncher || nodeIds(plan).every((id) => runningApache(on.directory, id))
   // Validate the settings first, because the other checks depend on them.
-  if (isSingleBroker || launching.set.length > 0)
+  if (isSingleBroker || changedKeys(launching).size > 0)
     reportFindings(run, startFindings(context, on.directory, plan))
   const findings = await goal.check(plan, moving)
   if (isUp) findings.push(...(await clusterFindings(on, goal, moving)))
@@ -240,16 +242,19 @@ function resumeCommand({ options, chosen }: Run, goal: Goal): string {
 
 /** Returns the cluster plan that the launcher is using or will use. */
 function planOf({ context, launching }: Run, hasLauncher: boolean) {
-  const { directory, port, set } = launching
+  const { directory, port } = launching
   const before = readPlan(context.fs, directory)
-  if (hasLauncher && (port !== undefined || set.length > 0)) {
+  if (hasLauncher && (port !== undefined || changedKeys(launching).size > 0)) {
     throw usageFailure(
       'Cannot change ports or settings while the cluster is running. Run the command ' +
-        'without --port and --set.',
+        'without --port, --set, --unset and --like.',
     )
   }
-  if (before !== undefined)
-    return { plan: planFor(before, launching, context.random), isAlone: false }
+  if (before !== undefined) {
+    const next = planFor(before, launching, context.random)
+    rejectEdits(context.fs, directory, [before, next], changedKeys(launching))
+    return { plan: next, isAlone: false }
+  }
   const alone = planOfNode(context.fs, directory)
   if (alone === undefined) {
     throw usageFailure(

@@ -19,6 +19,8 @@ export interface PreflightFinding {
    */
   readonly kind: 'obstacle' | 'risk' | 'note'
   readonly text: string
+  /** Marks a risk of wider access. It also aborts `samsa cluster start`, which has no --force. */
+  readonly exposes?: true
 }
 
 export function obstacle(text: string): PreflightFinding {
@@ -27,6 +29,10 @@ export function obstacle(text: string): PreflightFinding {
 
 export function risk(text: string): PreflightFinding {
   return { kind: 'risk', text }
+}
+
+export function exposure(text: string): PreflightFinding {
+  return { ...risk(text), exposes: true }
 }
 
 export function note(text: string): PreflightFinding {

@@ -122,10 +122,19 @@ async function startConsole(trial: Trial, nodes: Nodes) {
   const properties = nodes.file(CONSOLE, 'properties')
   writeFileSync(properties, ['security.protocol=SSL', ...nodes.stores(CONSOLE)].join('\n'))
   const at = ['-b', `127.0.0.1:${nodes.ports.get(1)!.internal}`, '--command-config', properties]
-  const words = ['bin/samsa', 'console', '--port', `${port}`, ...at]
-  const child = new Child(trial, 'samsa console', process.execPath, words)
+  const words = [
+    'SAMSA_TOKEN=rotation',
+    process.execPath,
+    'bin/samsa',
+    'console',
+    '--port',
+    `${port}`,
+    ...at,
+  ]
+  const child = new Child(trial, 'samsa console', 'env', words)
   const reads = async (): Promise<boolean> => {
-    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' }
+    const headers = { 'content-type': 'application/json', authorization: 'Bearer rotation' }
+    const request = { method: 'POST', headers, body: '{}' }
     const response = await fetch(`http://127.0.0.1:${port}/api/topics`, request).catch(
       () => undefined,
     )
