@@ -17,6 +17,8 @@ export interface Container {
   run(command: string): Promise<void>
   /** Sends SIGTERM to the container's PID 1, and resolves with the exit code. */
   stop(): Promise<number | null>
+  /** Resolves with the exit code. */
+  readonly ended: Promise<number | null>
   /** Sends SIGKILL, as an engine does after its stop timeout. */
   kill(): Promise<number | null>
 }
@@ -75,6 +77,7 @@ export function startContainer(
       const check = [...namespaces, ...inside, ...environment, 'sh', '-c', line]
       await programOutput('nsenter', check, { timeoutMs: START_MS })
     },
+    ended: program.ended,
     stop: () => end('SIGTERM'),
     kill: () => end('SIGKILL'),
   }
