@@ -6,9 +6,11 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { EARLIEST, listOffsets } from '../../client/consume.ts'
 import { alterTopicConfigs, describeTopicConfigs } from '../../client/configs.ts'
+import { timestampRetentionMs } from '../../client/retention.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { fitsPartitions, splitByPartition } from './partitioning.ts'
 import { withRetries } from './retry.ts'
-import type { SeedTopic } from './seed.ts'
+import type { SeedRecord, SeedTopic } from './seed.ts'
 
 const LIMIT_KEYS = ['retention.ms', 'retention.bytes']
 
@@ -40,7 +42,7 @@ export async function currentRetention(client: Client, topic: SeedTopic): Promis
 
 /**
  * Sets retention.ms=-1 unless a retention was chosen. The seed does not ask for this setting, so a
- * cluster that rejects it causes only a warning.
+ * cluster that rejects it causes only a warning, unless it would delete the records at once.
  */
 export async function disableDefaultRetention(
   client: Client,
@@ -54,10 +56,30 @@ export async function disableDefaultRetention(
       ? { errorCode: errors.UNSUPPORTED_VERSION }
       : await alterTopicConfigs(client, topic.name, [{ name: 'retention.ms', value: '-1' }])
   if (errorCode === errors.NONE) return
+  const { length: partitions } = (await client.topic(topic.name)).partitions
+  const retentionMs = await timestampRetentionMs(client, topic.name)
+  rejectExpiredRecords({ ...topic, partitions }, retentionMs, client.clock.now())
   log.warn(
     `Cannot set retention.ms=-1 for topic ${topic.name} (${errorName(errorCode)}), so retention ` +
-      "may delete the seed's records, and those with old timestamps at once. Set retention.ms " +
-      "in the topic's config in seed.yaml",
+      "may delete the seed's records. Set retention.ms in the topic's config in seed.yaml",
+  )
+}
+
+/** Throws StartFailure if the newest record of a partition is older than `retentionMs`. */
+export function rejectExpiredRecords(
+  { name, data, partitions, partitioner }: SeedTopic,
+  retentionMs: number,
+  nowMs: number,
+): void {
+  if (data === undefined || !fitsPartitions(data.records, partitions)) return
+  const isExpired = ({ timestamp, isRelative }: SeedRecord): boolean =>
+    (isRelative ? 0 : nowMs) - timestamp > retentionMs
+  const parts = splitByPartition(data.records, partitions, partitioner)
+  const index = parts.findIndex((records) => records.length > 0 && records.every(isExpired))
+  if (index === -1) return
+  throw new StartFailure(
+    `Retention would delete the seed's records of ${name}-${index} at once, because they are ` +
+      `older than the topic's retention.ms (${retentionMs}). Raise it, or set it to -1.`,
   )
 }
 

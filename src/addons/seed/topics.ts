@@ -75,6 +75,17 @@ export async function createTopic(
     timeoutMs: deadline - client.clock.monotonic(),
     maxMs: 250,
   })
+  const reduceTo = (count: number): void => {
+    replicationFactor = Math.max(1, count)
+    log.warn(
+      `There are too few brokers for topic ${name}, so its replication factor is reduced to ` +
+        `${replicationFactor}`,
+    )
+  }
+  const countBrokers = async () => (await client.metadata([])).brokers.length
+  // A request that is bound to fail would be logged as a client's error.
+  const available = replicationFactor > 1 && backoff.isOver ? await countBrokers() : Infinity
+  if (available < replicationFactor) reduceTo(available)
   for (;;) {
     const wanted = { name, numPartitions, replicationFactor, configs }
     const { errorCode, errorMessage } = (await createTopics(client, [wanted]))[0]!
@@ -86,15 +97,8 @@ export async function createTopic(
     if (backoff.failures === 0 && !backoff.isOver)
       log.info(`Waiting for more brokers to join before creating topic ${name}`)
     if (await backoff.wait()) continue
-    const { length: brokers } = (await client.metadata([])).brokers
-    replicationFactor = Math.max(
-      1,
-      replicationFactor < 0 ? brokers : Math.min(brokers, replicationFactor - 1),
-    )
-    log.warn(
-      `There are too few brokers for topic ${name}, so its replication factor is reduced to ` +
-        `${replicationFactor}`,
-    )
+    const brokers = await countBrokers()
+    reduceTo(replicationFactor < 0 ? brokers : Math.min(brokers, replicationFactor - 1))
   }
 }
 

@@ -20,7 +20,7 @@ import { Lines } from '../shared/lines.ts'
 import { isSchemaError } from '../shared/record-schemas.ts'
 import { summaryOf } from '../shared/servers/seeding.ts'
 import { table } from '../shared/table.ts'
-import { type ExistingTopic, existingTopics, retentionWarnings } from './plan.ts'
+import { checkRetention, type ExistingTopic, existingTopics } from './plan.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
 
 export const seedDeclaration = {
@@ -79,7 +79,7 @@ async function seedWith(
   const registry = await registryFor(context, client, seed, options['schema-registry'])
   const existing = await existingTopics(client, seed)
   const [deleted, kept] = options.reload ? [existing, []] : [[], existing]
-  for (const warning of await retentionWarnings(client, seed, { broker, kept })) log.warn(warning)
+  await checkRetention(client, seed, { broker, kept })
   if (deleted.length > 0) {
     await checkReload(client, seed.topics)
     print(await deletionText(client, deleted))

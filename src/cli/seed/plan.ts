@@ -1,6 +1,10 @@
 // Works out what `samsa seed` would delete, and which of the seed's records would not stay.
 import { ZERO_UUID } from '../../../base/uuid.ts'
-import { currentRetention, declaredRetention } from '../../addons/seed/retention.ts'
+import {
+  currentRetention,
+  declaredRetention,
+  rejectExpiredRecords,
+} from '../../addons/seed/retention.ts'
 import type { Seed, SeedTopic } from '../../addons/seed/seed.ts'
 import { type Client, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
 
@@ -38,17 +42,16 @@ export async function existingTopics(client: Client, seed: Seed): Promise<Existi
 }
 
 /**
- * Returns a warning for each topic that would get records older than its retention.ms. `kept` has
+ * Rejects with StartFailure if retention would at once delete a partition's records. `kept` has
  * the topics that keep their configuration.
  */
-export async function retentionWarnings(
+export async function checkRetention(
   client: Client,
   seed: Seed,
   { broker, kept }: { readonly broker: BrokerConfig; readonly kept: readonly ExistingTopic[] },
-): Promise<string[]> {
-  if (broker.get('samsa.record.age') === 'arrival') return []
+): Promise<void> {
+  if (broker.get('samsa.record.age') === 'arrival') return
   const nowMs = client.clock.now()
-  const warnings: string[] = []
   for (const topic of seed.topics) {
     const existing = kept.find((each) => each.topic === topic)
     if (topic.data === undefined || existing?.isUnused === false) continue
@@ -59,17 +62,9 @@ export async function retentionWarnings(
     const policy = config.get('cleanup.policy') ?? broker.get('log.cleanup.policy') ?? 'delete'
     const retentionMs = Number(config.get('retention.ms') ?? defaultRetentionMs(broker))
     if (!policy.includes('delete') || retentionMs < 0) continue
-    const { length: old } = topic.data.records.filter(
-      ({ timestamp, isRelative }) => (isRelative ? 0 : nowMs) - timestamp > retentionMs,
-    )
-    if (old === 0) continue
-    warnings.push(
-      `Retention may delete ${old} of the records of ${topic.name} at once, because they are ` +
-        `older than its retention.ms (${retentionMs}). Set retention.ms: -1 in the topic's ` +
-        'config in seed.yaml.',
-    )
+    const partitions = existing?.partitions ?? topic.partitions
+    rejectExpiredRecords({ ...topic, partitions }, retentionMs, nowMs)
   }
-  return warnings
 }
 
 /** Kafka's default is seven days. */

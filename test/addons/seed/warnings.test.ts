@@ -3,7 +3,10 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { silentLogger } from '../../../base/logger.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { loadSeed } from '../../../src/addons/seed/load.ts'
+import { createMissingTopics } from '../../../src/addons/seed/topics.ts'
 import { Client, produce } from '../../../src/client/index.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { exportFiles, type Files, lines, load, NOW, startTarget } from './harness.ts'
@@ -30,6 +33,15 @@ test.each([
     expect.stringContaining(`a.csv:3: The timestamp ${timestamp} ${hint}`),
     expect.stringContaining(`b.jsonl:1: The timestamp ${timestamp} ${hint}`),
   ])
+})
+
+test('asks a single broker only for the replicas that it can have', async () => {
+  const { client } = await startTarget()
+  const send = vi.spyOn(client, 'send')
+  const { topics } = await load({ 'seed.yaml': 'topics: {t: {replicas: 3}}' })
+  await createMissingTopics(client, topics, { log: silentLogger })
+  const drafts = send.mock.calls.flatMap(([api, draft]) => (api === CreateTopics ? draft : []))
+  expect(drafts).toMatchObject([{ topics: [{ name: 't', replicationFactor: 1 }] }])
 })
 
 test('rejects a link that leaves the folder', async (context) => {

@@ -84,7 +84,8 @@ test.each([
 })
 
 test('warns of a start time only if retention can delete the records', async () => {
-  const broker = await startBroker({ memory: true, port: 0 })
+  const config = { 'samsa.record.age': 'timestamp' }
+  const broker = await startBroker({ memory: true, port: 0, config })
   onTestFinished(() => broker.stop())
   const on = (command, line) => run(command, line, {}, `localhost:${broker.listeners[0].port}`)
   const generate = async (topic, start = '2020-01-01') =>
@@ -97,8 +98,8 @@ test('warns of a start time only if retention can delete the records', async () 
     'cleanup.policy=compact',
     'message.timestamp.type=LogAppendTime',
   ]
-  for (const [i, config] of configs.entries()) {
-    await on(topics, `create kept${i} --config ${config}`)
+  for (const [i, setting] of configs.entries()) {
+    await on(topics, `create kept${i} --config ${setting}`)
     expect(await generate(`kept${i} --key-field id`)).toMatch(/^(.* so far\n)*1,?500 records sent/)
   }
 })

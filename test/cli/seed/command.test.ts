@@ -79,13 +79,16 @@ test('replaces records and settings only with --reload, after validation and con
   expect((await run('seed /s')).error).toBe('')
 })
 
-test('warns if retention would delete old records at once', async () => {
-  const records = 'records: [{key: k, value: 1, timestamp: 2020-01-01}, {key: k, value: 2}]'
+test("changes nothing if retention would delete a partition's records at once", async () => {
+  const old = '{key: k, value: 1, timestamp: 2020-01-01}'
+  const day = 'config: {retention.ms: 86400000}'
+  const expired = await start({ 'seed.yaml': `topics:\n  a: {${day}, records: [${old}]}` })
+  expect((await expired.run('seed /s')).error).toMatch(/records of a-0 at once.*retention.ms/s)
+  expect((await expired.run('topics list')).out).not.toMatch(/^a\b/m)
   const { run } = await start({
-    'seed.yaml': `topics:\n  a: {config: {retention.ms: 86400000}, ${records}}\n  b: {config: {retention.ms: -1}, ${records}}\n  c: {${records}}`,
+    'seed.yaml': `topics:\n  a: {${day}, records: [${old}, {key: k, value: 2}]}\n  b: {config: {retention.ms: -1}, records: [${old}]}\n  c: {records: [${old}]}`,
   })
-  const { error } = await run('seed /s')
-  expect(error).toMatch(/^samsa: Retention may delete 1 of the records of a at once.*\n$/)
+  expect((await run('seed /s')).error).toBe('')
   expect((await run('topics describe c')).out).toMatch(/retention\.ms\W+-1/)
 })
 

@@ -68,7 +68,7 @@ async function startUnseeded(flags = {}) {
 }
 
 test('a client that connects early sees the complete seed', async () => {
-  const { seeding, ports, listener, client } = await startUnseeded()
+  const { ports, listener, client } = await startUnseeded()
   const early = client.metadata(null)
   await ports.serve(listener, { bootstrap: [listener] })
   const topics = (await early).topics.map(({ name, partitions }) => `${name}:${partitions.length}`)
