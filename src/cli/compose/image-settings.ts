@@ -8,29 +8,52 @@
 import { topicsInEnvironment } from '../../addons/seed/topic-option.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { findImage, likeOf } from '../../docker-api/images.ts'
+import { ContainerFiles, type Host } from './container-files.ts'
 import { partsOf } from './families.ts'
 import { SERVER_PROPERTIES } from './image-paths.ts'
 import { commandLineOf, listOf } from './project.ts'
 import type { Replacement } from './replacement.ts'
 
-export function applyImageSettings(node: Replacement): void {
+const PROTECTING_KEYS = [
+  'authorizer.class.name',
+  'sasl.enabled.mechanisms',
+  'ssl.keystore.location',
+]
+
+export function applyImageSettings(node: Replacement, host: Host): void {
   followRelease(node)
   warnOfScramClients(node)
   convertHostAndPort(node)
   applyDefaults(node)
   ignoreVariables(node)
-  if (!node.keepsCommand) warnOfUnreadProperties(node)
+  if (!node.keepsCommand) checkUnreadProperties(node, host)
   if (!node.keepsCommand && !/^(start|start-kafka\.sh|)$/.test(commandLineOf(node.service))) {
     node.warnings.push('Its command is replaced, so only its variables configure the broker.')
+    checkUnreadProtection(node, 'its command', commandLineOf(node.service))
   }
   checkComputedSettings(node)
 }
 
-function warnOfUnreadProperties({ service, warnings }: Replacement): void {
+function checkUnreadProperties(node: Replacement, host: Host): void {
+  const { service, warnings } = node
+  const files = new ContainerFiles(host, service.volumes ?? [])
   for (const { target } of service.volumes ?? []) {
     if (SERVER_PROPERTIES.includes(target) || !target.endsWith('/server.properties')) continue
     warnings.push(`Samsa does not read ${target}. Mount it in /mnt/shared/config.`)
+    checkUnreadProtection(node, target, (files.text(target) ?? '').replaceAll(/^\s*#.*/gm, ''))
   }
+}
+
+/** `text` has settings of the old broker that the new one will not get. */
+function checkUnreadProtection(node: Replacement, source: string, text: string): void {
+  const lost = PROTECTING_KEYS.filter(
+    (key) => new RegExp(`${key}[ \\t]*=[ \\t]*\\S`).test(text) && node.get(key) === undefined,
+  )
+  if (lost.length === 0) return
+  node.exposures.push(
+    `Samsa does not read ${source}, which sets ${lost.join(', ')}. Move its settings to the ` +
+      "service's environment.",
+  )
 }
 
 /** Some images compute settings with a shell command, and put the result in place of `_{NAME}`. */

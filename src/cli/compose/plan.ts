@@ -56,9 +56,11 @@ export function planOverride(
     if (node.family.usesRpk) {
       applyRedpandaFlags(node, host.fs)
       checkRedpandaJobs(node, project.services)
-    } else applyImageSettings(node)
+    } else applyImageSettings(node, host)
     if (replicasOf(node.service) > 1) {
-      node.warnings.push(
+      // With ZooKeeper, the replicas have been one cluster.
+      const problems = node.get('zookeeper.connect') ? node.errors : node.warnings
+      problems.push(
         "Each replica is a separate cluster, and loses its data at 'down'. For one cluster, " +
           'declare a service for each broker.',
       )

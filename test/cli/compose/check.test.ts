@@ -184,3 +184,20 @@ describe('commands', () => {
     expect((await apply({ kafka: { ...BITNAMI, volumes } })).warnings).toContain("hides Samsa's")
   })
 })
+
+test.for([
+  [
+    { command: ['kafka-server-start.sh', 'x', '--override', 'sasl.enabled.mechanisms=PLAIN'] },
+    'sasl.enabled',
+  ],
+  [
+    { volumes: [{ type: 'bind', source: '/s', target: '/x/server.properties' }] },
+    'authorizer.class',
+  ],
+  [{ deploy: { replicas: 3 } }, 'separate\\scluster'],
+] as const)('writes nothing if %j would be open or split', async ([service, text]) => {
+  const environment = { KAFKA_ZOOKEEPER_CONNECT: 'zk:2181', KAFKA_ADVERTISED_HOST_NAME: 'kafka' }
+  const project = projectWith({ kafka: { image: 'wurstmeister/kafka', environment, ...service } })
+  project.context.addFile('/s', '#sasl.enabled.mechanisms=PLAIN\nauthorizer.class.name=a.B\n')
+  await expect(project.apply()).rejects.toThrow(new RegExp(`${text}.*Nothing was written`, 's'))
+})
