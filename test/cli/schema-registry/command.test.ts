@@ -153,6 +153,10 @@ describe('standalone registry', () => {
 
   test.each([
     [['--set', 'authentication.method=BASIC'], 'connects to Kafka with SASL PLAIN or SCRAM'],
+    [
+      ['--set', 'confluent.schema.registry.authorizer.class=a.B'],
+      'does not load the security plugin',
+    ],
     [['--set', 'schema.compatibility.level=most'], 'expected one of NONE, BACKWARD'],
     [['--set', 'listeners=8081'], 'expected http://HOST:PORT'],
     [['--set', 'kafkastore.connection.url=zk:2181'], 'is a ZooKeeper address'],

@@ -18,6 +18,10 @@ import { bootstrapOf, withClient } from '../connection.ts'
 import { type CommandContext, readText } from '../context.ts'
 import type { ServerSettings } from './server-settings.ts'
 
+/** The keys with which Confluent's servers authenticate or authorize their callers in a plugin. */
+const SECURITY_PLUGIN_KEY =
+  /\.(initializor\.classes|authorizer\.class|auth\.(mechanism|propagate\.method))$/i
+
 export const WAIT_OPTION = {
   wait: {
     type: 'string',
@@ -80,6 +84,18 @@ export async function loginCluster(
   const checksCertificates =
     clientCertificateOf(settings) === 'required' &&
     settings.listeners.every(({ scheme }) => scheme === 'https')
+  const plugin = settings.idle.find((key) => SECURITY_PLUGIN_KEY.test(key))
+  if (
+    plugin !== undefined &&
+    settings.requiresLogin === undefined &&
+    !isKnown &&
+    !checksCertificates
+  ) {
+    throw usageFailure(
+      `Samsa does not load the security plugin of ${plugin}. Set authentication.method=NONE to ` +
+        `let anyone who can reach the ${who} use it, or BASIC to require a Kafka user's password.`,
+    )
+  }
   if (!(settings.requiresLogin ?? (isKnown && !checksCertificates))) return undefined
   if (login === undefined || login.mechanism === 'OAUTHBEARER') {
     throw usageFailure(
