@@ -93,8 +93,12 @@ export function directoryFailure(directory: string, error: unknown): unknown {
   const isBadName = code === 'EINVAL' && (error as { syscall?: string }).syscall === 'mkdir'
   const reason = isBadName ? INVALID_NAME : code && REASONS[code]
   if (!reason) return error
-  const advice =
-    reason === NO_PERMISSION ? 'Change its owner, run as its owner, or choose' : 'Choose'
+  const isFull = code === 'ENOSPC' || code === 'EDQUOT'
+  const advice = isFull
+    ? 'Free some space, or choose'
+    : reason === NO_PERMISSION
+      ? 'Change its owner, run as its owner, or choose'
+      : 'Choose'
   return new StartFailure(
     `The data directory ${directory} ${reason}. ${advice} another directory with --data-dir.`,
     undefined,
