@@ -2,12 +2,8 @@
 // a control socket in the cluster's directory.
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
 import { type LocalSocket, localSocket } from '../../platform/local-socket.ts'
-import {
-  type ControlChannel,
-  type ControlServer,
-  sendRequest,
-  serveRequests,
-} from '../process/control-channel.ts'
+import { type ControlServer, sendRequest, serveRequests } from '../process/control-channel.ts'
+import { clusterChannel } from '../shared/background-control.ts'
 import type { ApacheKafka } from './plan.ts'
 
 export interface Command {
@@ -54,7 +50,11 @@ export async function serveCommands(
   run: (command: Command) => Promise<unknown>,
 ): Promise<Control> {
   const advice = "Another 'samsa cluster start' process is starting this cluster."
-  const server = await serveRequests(channelOf(directory), (one) => run(one as Command), advice)
+  const server = await serveRequests(
+    clusterChannel(directory),
+    (one) => run(one as Command),
+    advice,
+  )
   // On Windows, an open directory would keep its parents from being moved.
   if (!controlSocket(directory).isFile) return { ...server, isDeleted: () => false }
   let fd: number | undefined = openSync(directory, 'r')
@@ -88,13 +88,9 @@ function isInPlace(fd: number, directory: string): boolean {
  * Rejects with StartFailure if the command fails.
  */
 export async function sendCommand(directory: string, command: Command): Promise<unknown> {
-  return sendRequest(channelOf(directory), command)
+  return sendRequest(clusterChannel(directory), command)
 }
 
 export function controlSocket(directory: string): LocalSocket {
   return localSocket(process.platform, directory, SOCKET)
-}
-
-function channelOf(directory: string): ControlChannel {
-  return { address: controlSocket(directory).address, owner: "'samsa cluster start' process" }
 }

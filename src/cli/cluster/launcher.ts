@@ -562,8 +562,7 @@ export class Launcher {
     await this.#startAdded(id)
     const count = await addVoter(clientOptions, id, controllerAddress(this.#plan, id))
     const address = addressText(clientAddress(this.#plan, id))
-    const text =
-      `Node ${id} has joined at ${address}. The controller quorum now has ` + `${count} voters.`
+    const text = `Node ${id} has joined at ${address}. The controller quorum now has ${count} voters.`
     return this.#logAndReply({ event: 'added', node: id, address, votes: true }, text)
   }
 
