@@ -8,6 +8,7 @@ import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { loadSeed } from '../../../src/addons/seed/load.ts'
 import { createMissingTopics } from '../../../src/addons/seed/topics.ts'
 import { Client, produce } from '../../../src/client/index.ts'
+import { Link } from '../../../src/client/link.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { exportFiles, type Files, lines, load, NOW, startTarget } from './harness.ts'
 import { skipWithout } from '../../support/platform.ts'
@@ -37,10 +38,11 @@ test.each([
 
 test('asks a single broker only for the replicas that it can have', async () => {
   const { client } = await startTarget()
-  const send = vi.spyOn(client, 'send')
+  const send = vi.spyOn(Link.prototype, 'call')
+  onTestFinished(() => send.mockRestore())
   const { topics } = await load({ 'seed.yaml': 'topics: {t: {replicas: 3}}' })
   await createMissingTopics(client, topics, { log: silentLogger })
-  const drafts = send.mock.calls.flatMap(([api, draft]) => (api === CreateTopics ? draft : []))
+  const drafts = send.mock.calls.flatMap(([{ api, draft }]) => (api === CreateTopics ? draft : []))
   expect(drafts).toMatchObject([{ topics: [{ name: 't', replicationFactor: 1 }] }])
 })
 
