@@ -9,7 +9,6 @@ export async function runTopology(topology, applicationId, options = {}) {
     sessionTimeoutMs: 6000,
     // Keep this short, because the broker shuts down at the same time when an example stops.
     closeTimeoutMs: 2000,
-    processingGuarantee: 'exactly_once_v2',
     warn: console.error,
     ...options,
   })

@@ -44,8 +44,6 @@ export async function runTopology(
     sessionTimeoutMs: 6000,
     // The broker may be stopping too.
     closeTimeoutMs: 2000,
-    // With transactions, a crash cannot make the application count a record twice.
-    processingGuarantee: 'exactly_once_v2',
     warn: logWarning,
     ...options,
   })

@@ -51,7 +51,7 @@ const VERSIONS = {
 const ADD_PARTITIONS_VERSION = 3
 /** The last InitProducerId version without two-phase commit. */
 const INIT_VERSION = 5
-const TIMEOUT_MS = 60_000
+export const TRANSACTION_TIMEOUT_MS = 60_000
 /**
  * The retry delay after CONCURRENT_TRANSACTIONS, while the previous transaction's markers are being
  * written.
@@ -259,7 +259,7 @@ export class TransactionalProducer {
   }
 
   async #initProducerId(): Promise<void> {
-    const { transactionTimeoutMs = TIMEOUT_MS } = this.#options
+    const { transactionTimeoutMs = TRANSACTION_TIMEOUT_MS } = this.#options
     const { producerId, producerEpoch } = await this.#send(this.#coordinator, {
       api: InitProducerId,
       maxVersion: INIT_VERSION,
@@ -370,7 +370,11 @@ export class TransactionalProducer {
     coordinator: Coordinator,
     { api, maxVersion, draft, codesOf }: Request<Q, R>,
   ): Promise<Read<R>> {
-    const { transactionalId, transactionTimeoutMs = TIMEOUT_MS, onRetriableError } = this.#options
+    const {
+      transactionalId,
+      transactionTimeoutMs = TRANSACTION_TIMEOUT_MS,
+      onRetriableError,
+    } = this.#options
     const client = this.#client
     const deadline = client.clock.monotonic() + transactionTimeoutMs
     const backoff = client.backoff(onRetriableError)

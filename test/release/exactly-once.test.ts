@@ -32,8 +32,9 @@ describe.each(releasesWith('exactly-once'))('%s', (commit) => {
   })
 
   test('the stored layout reveals a changed window', async () => {
-    const { resume, warnings } = await openStreamsData(commit, 'exactly-once')
-    await resume(topologyOf(streams, 120_000), OPTIONS)
-    expect(warnings.join('\n')).toMatch(/KSTREAM-AGGREGATE-STATE-STORE.*window/)
+    const { resume } = await openStreamsData(commit, 'exactly-once')
+    await expect(resume(topologyOf(streams, 120_000), OPTIONS)).rejects.toThrow(
+      /KSTREAM-AGGREGATE-STATE-STORE.*window/,
+    )
   })
 })

@@ -6,9 +6,7 @@ import { notesOf, releasesWith, scratchCopy } from './recorded.ts'
 import { exceptRetention, openStreamsData } from './resume-streams.ts'
 import { topologyOf } from './shop-application.ts'
 
-/** These releases committed as a tool does, so their offsets look as if they had been reset. */
-const WITHOUT_METADATA = ['aa8a4389', '57bc89de', '3bb4d580']
-const WITHOUT_JOIN_SIDE = [...WITHOUT_METADATA, '6cc728f5']
+const WITHOUT_JOIN_SIDE = ['aa8a4389', '57bc89de', '3bb4d580', '6cc728f5']
 
 test.each(releasesWith('state'))(
   'stores are read from their .run files, and joins and subscriptions continue (%s)',
@@ -29,8 +27,7 @@ test.each(releasesWith('state'))(
 
     await produce('payments', [{ key: 'paid', value: 'card', timestamp: String(start + 3) }])
     expect(await read('out', 6, 1)).toEqual(['"paid" "book/card"'])
-    const reset = expect.stringContaining('committed by Samsa 0.3.0 or earlier')
-    expect(exceptRetention(warnings)).toEqual(WITHOUT_METADATA.includes(commit) ? [reset] : [])
+    expect(exceptRetention(warnings)).toEqual([])
     await produce('customers', [{ key: 'b', value: 'Bob' }])
     expect(await read('out', 7, 1)).toEqual(['"2" "b2/Bob"'])
   },
@@ -46,8 +43,9 @@ test.each(releasesWith('state').filter((commit) => !WITHOUT_JOIN_SIDE.includes(c
       }
     }
     const topology = topologyOf({ ...streams, StreamsBuilder: SwappingBuilder } as typeof streams)
-    const { resume, warnings } = await openStreamsData(commit, 'changelogs')
-    await resume(topology, { applicationId: 'shop' })
-    expect(warnings.join('\n')).toMatch(/shipments.*right side/)
+    const { resume } = await openStreamsData(commit, 'changelogs')
+    await expect(resume(topology, { applicationId: 'shop' })).rejects.toThrow(
+      /shipments.*right side/,
+    )
   },
 )

@@ -21,8 +21,6 @@ const { bootstrapServers, mapUrl } = await startBroker(new URL('../seed', import
 const streams = new KafkaStreams(buildTopology(), {
   applicationId: 'activity',
   bootstrapServers,
-  // Counting is not idempotent. With transactions, a crash cannot count an event twice.
-  processingGuarantee: 'exactly_once_v2',
   ...deadLettersTo('activity-unreadable'),
   warn,
 })

@@ -1,7 +1,7 @@
 // Maintains the balances and accepts or rejects each transfer. One Kafka transaction contains
 // everything that a transfer changes: both balances, both ledger entries, the receipt and the
 // consumer offset. After a crash, a transfer is therefore either fully applied or not applied at
-// all. runTopology enables this with `exactly_once_v2`.
+// all.
 //
 // Transfers are repartitioned by coin, so one task holds all balances of a coin and processes its
 // transfers in order. This prevents two transfers from spending the same money.

@@ -43,7 +43,6 @@ const { bootstrapServers, mqttUrl, mapUrl } =
 const streams = new KafkaStreams(buildTopology(), {
   applicationId: 'quarters',
   bootstrapServers,
-  processingGuarantee: 'exactly_once_v2',
   ...deadLettersTo('sma-unreadable'),
   warn,
 })

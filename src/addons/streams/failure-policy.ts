@@ -31,7 +31,13 @@ export interface DeadLetter extends Pick<RawRecord, 'key' | 'value' | 'timestamp
 }
 
 /** These errors are not about one record, so no policy applies to them. */
-const FATAL: readonly StreamsErrorCode[] = ['INVALID_TOPOLOGY', 'BUFFER_FULL', 'STATE', 'CLOSED']
+const FATAL: readonly StreamsErrorCode[] = [
+  'INVALID_TOPOLOGY',
+  'BUFFER_FULL',
+  'CHANGELOG',
+  'STATE',
+  'CLOSED',
+]
 
 export function isFatal(error: unknown): boolean {
   if (error instanceof BrokenInvariant) return true

@@ -28,9 +28,15 @@ export interface KafkaStreamsOptions {
   readonly failedRecords?: ErrorPolicy
   /**
    * 'exactly_once_v2' commits results, changelogs and offsets in one transaction, so that no record
-   * is counted twice after a crash. Default: 'at_least_once', as in Kafka Streams.
+   * is counted twice after a crash. 'at_least_once' needs no transactions. Default:
+   * 'exactly_once_v2'.
    */
   readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
+  /**
+   * Changes since the last run that `start()` accepts, keeping the state. The error with the code
+   * CHANGED prints the name of each. Default: none.
+   */
+  readonly acceptChanges?: readonly string[]
   /**
    * A directory for the state stores. Stores can then be larger than memory, and a restart resumes
    * from the saved state. Default: none, so stores are kept in memory and restored from their
@@ -75,8 +81,8 @@ export interface KafkaStreamsOptions {
    */
   readonly failed?: (error: unknown) => void
   /**
-   * Receives warnings about input that waits or gives no result, and about lost state. Each cause
-   * is reported once, and a wait again when it ends. Default: `process.emitWarning`.
+   * Receives warnings about input that waits or gives no result. Each cause is
+   * reported once, and a wait again when it ends. Default: `process.emitWarning`.
    */
   readonly warn?: (message: string) => void
   readonly clock?: Clock
@@ -92,6 +98,7 @@ const OPTION_NAMES: Readonly<Record<keyof KafkaStreamsOptions, true>> = {
   unreadableRecords: true,
   failedRecords: true,
   processingGuarantee: true,
+  acceptChanges: true,
   stateDir: true,
   stateStoreCacheMaxBytes: true,
   standbyReplicas: true,
@@ -156,9 +163,16 @@ export function checkOptions(topology: Topology, options: KafkaStreamsOptions): 
         kindOf(closeTimeoutMs),
     )
   }
+  const { acceptChanges = [] }: { readonly acceptChanges?: unknown } = options
+  if (!Array.isArray(acceptChanges) || acceptChanges.some((name) => typeof name !== 'string')) {
+    throw invalid(
+      'Invalid value for acceptChanges: expected the array of names that the error of start() ' +
+        `prints, but got ${kindOf(acceptChanges)}`,
+    )
+  }
   requirePolicies(options)
   checkStateOptions(topology, options)
-  const guarantee = options.processingGuarantee ?? 'at_least_once'
+  const guarantee = options.processingGuarantee ?? 'exactly_once_v2'
   if (!['at_least_once', 'exactly_once_v2'].includes(guarantee)) {
     const allowed = "'at_least_once' or 'exactly_once_v2'"
     throw invalid(

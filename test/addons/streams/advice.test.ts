@@ -1,7 +1,7 @@
 // Causes each warning of samsa/streams, follows its advice, and checks the application's results.
 //
-// Other files follow the advice on partitioners (join-partitions), on old events, early joins and
-// renamed stores (loss-warnings), and on patterns, outages and serde.prepare (stalls).
+// Other files follow the advice on early joins (loss-warnings), and on patterns, outages and
+// serde.prepare (stalls).
 //
 // This advice is not followed, because it names something to check and no change: a slow
 // asynchronous function, a busy or restarting instance, a slow restore, a join without matches,
@@ -12,7 +12,7 @@ import { expect, test } from 'vitest'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { Suppressed, TimeWindows } from '../../../src/addons/streams/index.ts'
 import { TransactionalProducer } from '../../../src/client/index.ts'
-import { AT_STAGE, samsa } from './printed-command.ts'
+import { samsa } from './printed-command.ts'
 import { text } from './stage.ts'
 import { DAY_MS, HOUR_MS, timed, virtualStage } from './virtual-stage.ts'
 
@@ -40,7 +40,6 @@ const parse = (builder) =>
   input(builder)
     .mapValues((value) => `${JSON.parse(value)}`)
     .to('out', text)
-const NEW_ID = { applicationId: 'new' }
 
 /** Starts over with empty topics, and returns the results of an application for these values. */
 async function results(
@@ -56,13 +55,18 @@ async function results(
     stage.admin.invalidateTopic(topic)
   }
   await stage.send('in', values, record)
-  await stage.run(define, { applicationId: `app${stage.now()}`, ...(options as object) })
+  await stage.run(define, {
+    applicationId: (stage.lastId = `app${stage.now()}`),
+    ...(options as object),
+  })
   return stage.values('out')
 }
 
-/** Restarts the application on the same input, and returns its new results. */
-async function restarted(stage, define, options = {}) {
+/** Resets the last application, and returns its new results for the same input. */
+async function restarted(stage, define) {
+  const options = { applicationId: stage.lastId }
   await stage.close()
+  await stage.reset(define, options)
   const before = await stage.values('out')
   await stage.run(define, options)
   return (await stage.values('out')).slice(before.length)
@@ -100,7 +104,7 @@ const ADVICE = [
         (stage, hours) => results(stage, windows({}, hours * HOUR_MS), behind(stage)),
         ['1', '1'],
       ],
-      [/a new applicationId/, (stage) => restarted(stage, windows({}, DAY_MS), NEW_ID), ['1', '1']],
+      [/call reset\(\)/, (stage) => restarted(stage, windows({}, DAY_MS)), ['1', '1']],
     ],
   },
   {
@@ -132,8 +136,8 @@ const ADVICE = [
       results(stage, (builder) => input(builder, timed).to('out'), [stage.now() / 1000]),
     remedies: [
       [
-        /a new applicationId/,
-        (stage) => restarted(stage, windows({ timestamp: (_key, value) => value * 1000 }), NEW_ID),
+        /call reset\(\)/,
+        (stage) => restarted(stage, windows({ timestamp: (_key, value) => value * 1000 })),
         ['1'],
       ],
       [
@@ -151,12 +155,11 @@ const ADVICE = [
     cause: (stage) => results(stage, count(), ['a'], { key: null }),
     remedies: [
       [
-        /a new applicationId/,
+        /call reset\(\)/,
         (stage) =>
           restarted(
             stage,
             count((stream) => stream.selectKey(() => 'k')),
-            NEW_ID,
           ),
         ['1'],
       ],
@@ -328,87 +331,6 @@ const ADVICE = [
         },
         ['a'],
       ],
-    ],
-  },
-  {
-    name: 'a new store',
-    async cause(stage) {
-      await stage.send('in', ['a', 'b'])
-      for (const define of [copy, count()]) await restarted(stage, define)
-    },
-    remedies: [
-      [
-        /no state.*use a new applicationId/,
-        (stage) => restarted(stage, count(), NEW_ID),
-        ['1', '2'],
-      ],
-    ],
-  },
-  {
-    name: 'a store that has missed records',
-    async cause(stage) {
-      for (const define of [count(), copy, count()]) {
-        await stage.close()
-        await stage.send('in', ['a'])
-        await stage.run(define)
-      }
-    },
-    remedies: [
-      [
-        /has missed.*use a new applicationId/,
-        (stage) => restarted(stage, count(), NEW_ID),
-        ['1', '2', '3'],
-      ],
-    ],
-  },
-  {
-    name: 'offsets that were reset',
-    async cause(stage) {
-      await stage.send('in', ['a', 'b'])
-      await stage.run(count())
-      await stage.close()
-      await samsa(stage, `samsa groups reset app --to-earliest ${AT_STAGE}`)
-      await stage.run(count())
-    },
-    remedies: [
-      [
-        /was reset.*use a new applicationId/,
-        (stage) => restarted(stage, count(), NEW_ID),
-        ['1', '2'],
-      ],
-    ],
-  },
-  {
-    name: 'state that retention has deleted',
-    async cause(stage) {
-      await stage.send('in', [stage.now() - 3 * DAY_MS])
-      await stage.run(windows(), { warn: () => undefined })
-      await restarted(stage, windows())
-    },
-    remedies: [
-      [
-        /missing state.*use a new applicationId.*: (samsa .*)/,
-        async (stage, command) => {
-          const [time] = await stage.values('in')
-          await samsa(stage, command.replace('NEW_ID', NEW_ID.applicationId))
-          await restarted(stage, windows(), NEW_ID)
-          await stage.close()
-          await stage.send('in', [time])
-          return restarted(stage, windows(), NEW_ID)
-        },
-        ['2'],
-      ],
-    ],
-  },
-  {
-    name: 'two topologies with one applicationId',
-    async cause({ run, send }) {
-      await run((builder) => builder.stream('other', text).to('out'))
-      await send('in', ['a'])
-      await run(copy)
-    },
-    remedies: [
-      [/give each its own applicationId/, (stage) => restarted(stage, copy, NEW_ID), ['a']],
     ],
   },
 ]

@@ -206,7 +206,7 @@ test.each(sampleAt([0], [[['x', null]], [[null]]]))(
       .table('in', { ...text, as: 'rows' })
       .toStream()
       .to('out', text)
-    await run(builder, CACHED)
+    await run(builder, { ...CACHED, processingGuarantee: 'at_least_once' })
     await kafka.waitForNoLag('app', PATIENT)
     expect(await results(1)).toEqual(['a=x', 'a=null'])
   },

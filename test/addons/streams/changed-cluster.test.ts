@@ -1,11 +1,9 @@
-// Tests that state is rebuilt or reported when its log, its offsets or the topology have changed.
+// Tests that state is rebuilt when its log or its cluster has changed.
 import { describe, expect, test, vi } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
-import { Codecs } from '../../../protocol/records/index.ts'
-import { StreamsBuilder, TimeWindows } from '../../../src/addons/streams/index.ts'
-import { Consumer } from '../../../src/client/index.ts'
+import { StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
-import { GUARANTEES, PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
+import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
 import { fullTest } from '../../support/full-test.ts'
 import { sampleAt } from '../../support/sample-at.ts'
@@ -100,6 +98,33 @@ describe('after a reset', () => {
     },
   )
 
+  test.each([false, true])(
+    'a job starts again (internal topics declared: %s)',
+    async (isDeclared) => {
+      const { kafka, run, results } = await stage({ in: 1, out: 1 })
+      for (const value of 'abc') {
+        await kafka.produce('in', { key: 'k', value })
+        const streams = await run(concatenating())
+        expect(await results(1)).toEqual([`k=${value}`])
+        await streams.close()
+        if (isDeclared) await kafka.declareCurrentTopics()
+        await kafka.reset()
+      }
+    },
+  )
+
+  test('a job continues from a saved state', async () => {
+    const { kafka, run, results } = await stage({ in: 1, out: 1 })
+    for (const [i, value] of ['a', 'b', 'c'].entries()) {
+      await kafka.produce('in', { key: 'k', value })
+      const streams = await run(concatenating())
+      expect((await results(Math.min(i + 1, 2))).at(-1)).toBe(i === 0 ? 'k=a' : `k=a${value}`)
+      await streams.close()
+      if (i === 0) await kafka.saveState()
+      await kafka.reset()
+    }
+  })
+
   fullTest(
     'a saved store is rebuilt if another instance has filled its changelog again',
     async () => {
@@ -133,45 +158,6 @@ fullTest('an exactly-once application continues on a broker that has lost its da
   expect(await results(1)).toEqual(['k=new'])
   await streams.close()
 })
-
-test.each(['groupByKey', 'groupBy'])(
-  'warns if an undone edit revives a store (%s)',
-  async (how) => {
-    const { send, run, close, messages } = await virtualStage({ in: 1 })
-    for (const isEdited of [false, true, false]) {
-      messages.length = 0
-      await send('in', ['a'])
-      await run((builder) => {
-        const input = builder.stream('in', text)
-        const stream = isEdited ? input.peek(String) : input
-        return (how === 'groupBy' ? stream.groupBy(String, text) : stream.groupByKey()).count()
-      })
-      await close()
-    }
-    expect(messages).toEqual([expect.stringMatching(/STATE-STORE-\d+ has missed records of in/)])
-  },
-)
-
-test.each(GUARANTEES)(
-  'warns if offsets were reset under a store (%s)',
-  async (processingGuarantee) => {
-    const { send, run, close, messages, now, admin, pass } = await virtualStage({ in: 1 })
-    const windows = TimeWindows.ofSizeWithNoGrace(10_000)
-    const counting = (builder) =>
-      builder.stream('in', text).groupByKey().windowedBy(windows).count({ as: 'n' })
-    for (const age of [60_000, 59_000, 0]) await send('in', ['a'], { timestamp: now() - age })
-    await run(counting, { processingGuarantee })
-    await close()
-    const tool = new Consumer({ client: admin, groupId: 'app', codecs: new Codecs() })
-    await pass(tool.commit([{ topic: 'in', partition: 0, offset: 1 }]))
-    await pass(tool.close())
-    await run(counting, { processingGuarantee })
-    expect(messages[0]).toMatch(/in-0 was reset to 1 .*, but these stores keep their state: n\./)
-    expect(/1 record arrived too late/.test(messages.join())).toBe(
-      processingGuarantee === 'at_least_once',
-    )
-  },
-)
 
 test('stream time survives a restart', async () => {
   const { send, run, close, now } = await virtualStage({ in: 1 })

@@ -252,7 +252,7 @@ test('a failed commit is retried without waiting for the next record', async () 
   const real = systemClock()
   const at = (deadline, ring) =>
     real.at(deadline, deadline > real.monotonic() + 5000 ? () => undefined : ring)
-  await run(kafka, builder, { clock: { ...real, at } })
+  await run(kafka, builder, { clock: { ...real, at }, processingGuarantee: 'at_least_once' })
   const then = { error: 'REQUEST_TIMED_OUT' } as const
   const fault = kafka.faults.add({ api: 'OffsetCommit', times: 1, then })
   await kafka.produce('in', 'once')

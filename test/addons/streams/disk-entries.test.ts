@@ -222,6 +222,7 @@ test('deletes old windows, and keeps keys with a common prefix separate', () => 
   const ids = ['a', 'a\0', 'a\0\0', 'a\x01']
   for (let time = -20; time <= 1000; time++) {
     for (const id of ids) timed.set({ id, time, tie: 0 }, entry(1))
+    timed.removeBefore(time - 10, () => undefined)
   }
   expect(entries.size).toBeLessThan(2 * ids.length * 14)
   expect(Array.from(timed.ofKey('a', -Infinity, 991.5), ({ time }) => time)).toEqual([990, 991])
@@ -319,8 +320,11 @@ test('windows that expire before a save never reach the disk, and the numbering 
   const { open } = machine()
   const entries = open()
   const timed = entries.timed(10)
-  for (let time = 0; time < 5000; time++)
+  for (let time = 0; time < 5000; time++) {
     timed.set({ id: 'a', time, tie: ++timed.lastTie }, entry(1))
+    timed.noteLogged(time)
+    timed.removeExpired(() => undefined)
+  }
   expect(entries.bufferedBytes).toBeLessThan(3000)
   entries.save(placeAt(1))
   expect(entries.size).toBe(2 * 11 + 2)

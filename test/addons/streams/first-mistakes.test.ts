@@ -1,5 +1,5 @@
 // Tests that the first message after a common mistake names its cause.
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
@@ -11,20 +11,47 @@ function rejectWithSentence(): never {
 const copying = (topics) => (builder) => builder.stream(topics, text).to('out')
 
 describe('a second topology with the same applicationId', () => {
+  const writing = (to) => (builder) => builder.stream('a', text).to(to)
+
   test.each([
-    ['another topic', 2, 'a', 'b', [/^No instance processes b,/, /assigned partitions of a,/]],
-    ['another topic and no assignment', 1, 'a', 'b', [/^No instance processes b,/]],
-    ['fewer topics', 2, ['a', 'b'], 'a', [/assigned partitions of b,/]],
-  ])('with %s warns until the first one stops', async (_, count, one, other, expected) => {
-    const { run, pass, cluster } = await virtualStage({ a: count, b: count, out: 1 })
-    const first = await run(copying(one))
-    const messages: string[] = []
-    await run(copying(other), { warn: (message) => messages.push(message) })
-    expect(messages).toEqual(expected.map((pattern) => expect.stringMatching(pattern)))
-    for (const message of messages.splice(0)) expect(message).toContain("applicationId 'app'")
-    await pass(first.close())
-    await cluster.pass(10_000)
-    expect(messages).toEqual(expected.map(() => expect.stringMatching(/^Resolved/)))
+    ['another input', 2, copying('b')],
+    ['another input and no assignment', 1, copying('b')],
+    ['more inputs', 2, copying(['a', 'b'])],
+    ['another output', 2, writing('b')],
+  ])('with %s is rejected, and the first one gets all input', async (_, count, other) => {
+    const stage = await virtualStage({ a: count, b: count, out: 1 })
+    await stage.run(copying('a'))
+    const failed = vi.fn()
+    const second = await stage.run(other, { failed })
+    expect([second.state, failed.mock.calls]).toEqual(['NOT_RUNNING', []])
+    expect(stage.failures).toMatchObject([{ code: 'APPLICATION_ID_IN_USE' }])
+    expect(stage.messages).toEqual([
+      expect.stringMatching(/a running instance reads a and writes out.*applicationId 'app'/),
+    ])
+    for (let partition = 0; partition < count; partition++)
+      await stage.send('a', ['x'], { partition })
+    await stage.cluster.pass(1000)
+    expect(await stage.values('out')).toHaveLength(count)
+  })
+
+  test('starts after the first one was killed', async () => {
+    const stage = await virtualStage({ a: 2, b: 1, out: 1 })
+    const { crash } = stage.startMortal(copying('a'), { warn: () => undefined })
+    await stage.cluster.pass(5000)
+    crash()
+    const edited = stage.start(writing('b'), { warn: () => undefined })
+    await stage.cluster.until(() => edited.state !== 'REBALANCING', 60_000)
+    expect([edited.tasks().active.length, stage.messages]).toEqual([2, []])
+  })
+
+  test('of which both start at once leaves one running', async () => {
+    const stage = await virtualStage({ a: 2, b: 1, out: 1 }, [
+      'group.initial.rebalance.delay.ms=1000',
+    ])
+    const both = [stage.start(copying('a')), stage.start(writing('b'))]
+    await stage.cluster.pass(10_000)
+    expect(both.map((one) => one.tasks().active.length).sort((a, b) => a - b)).toEqual([0, 2])
+    expect(stage.failures).toMatchObject([{ code: 'APPLICATION_ID_IN_USE' }])
   })
 
   test('is reported with the streams protocol', async () => {

@@ -16,7 +16,7 @@ import {
 } from '../../../src/addons/streams/index.ts'
 import { formatMetadata } from '../../../src/addons/streams/runtime/commit-metadata.ts'
 import { OPERATIONS, RESOURCE_TYPES } from '../../../src/broker/controller/authorizer.ts'
-import { deleteGroup, increasePartitions } from '../../../src/client/admin.ts'
+import { deleteGroup, deleteTopics, increasePartitions } from '../../../src/client/admin.ts'
 import { Client, commitOffsets, Consumer, KafkaError } from '../../../src/client/index.ts'
 import { partitionOfKey } from '../../../src/client/partitioner.ts'
 import { AT_STAGE, samsa } from './printed-command.ts'
@@ -25,7 +25,14 @@ import { copyDirectory } from '../../support/copy-directory.ts'
 import { readManual } from '../../support/manual.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
 import { GUARANTEES, text } from './stage.ts'
-import { DAY_MS, HOUR_MS, timed, virtualStage } from './virtual-stage.ts'
+import {
+  acceptanceIn,
+  crashAtWrite,
+  DAY_MS,
+  HOUR_MS,
+  timed,
+  virtualStage,
+} from './virtual-stage.ts'
 
 const matching = (...patterns: RegExp[]) => patterns.map((one) => expect.stringMatching(one))
 const input = (builder) => builder.stream('in', text)
@@ -76,8 +83,9 @@ test.each([
     'the generated name of a suppress buffer',
     suppressing((stream) => stream),
     suppressing((stream) => stream.peek(String)),
-    [/SUPPRESS.* is gone/, /no state in KTABLE-SUPPRESS.*undo the edit$/],
+    [/SUPPRESS.* is gone.*undo the edit/],
   ],
+  ['an added suppress buffer', counting, suppressing((stream) => stream), []],
   ['a removed count', counting, (builder) => input(builder).to('out'), []],
 ])('compares %s', async (_, first, second, expected) => {
   const { send, run, close, messages } = await virtualStage({ in: 1, other: 1, out: 1 })
@@ -86,7 +94,200 @@ test.each([
     await run(define)
     await close()
   }
-  expect(messages).toEqual(matching(...expected))
+  expect(messages).toEqual(matching(...expected, ...expected))
+})
+
+describe('a change that would give a wrong total', () => {
+  const unnamed =
+    (change = (stream) => stream, how = {}) =>
+    (builder) =>
+      write(change(input(builder)).groupByKey().count(how))
+  const filtered = (stream) => stream.filter(() => true)
+  const recreate = async (stage) => {
+    await stage.remove('in')
+    await stage.create('in', 1)
+    stage.admin.invalidateTopic('in')
+    await stage.send('in', ['a', 'b', 'c'])
+  }
+  /** The job has counted two of three records. Each has its total if the change is accepted. */
+  const CHANGES = {
+    'a renamed store': {
+      edited: unnamed(filtered),
+      message: /STORE-0+2 has no state.*as: 'KSTREAM-AGGREGATE-STATE-STORE-0+1'/,
+      total: '1',
+    },
+    'a deleted changelog': {
+      change: ({ admin, pass }) =>
+        pass(deleteTopics(admin, ['app-KSTREAM-AGGREGATE-STATE-STORE-0000000001-changelog'])),
+      message: /changelog was deleted/,
+      total: '1',
+    },
+    'a reset': {
+      change: (stage) => samsa(stage, `samsa groups reset app --to-earliest ${AT_STAGE}`),
+      message: /in-0 was reset to 0/,
+      total: '5',
+    },
+    'a skipped record': {
+      change: (stage) => commit(stage, 'in', 3),
+      message: /in-0 was reset to 3/,
+      total: '2',
+    },
+    'a deleted group': {
+      change: ({ admin, pass }) => pass(deleteGroup(admin, 'app')),
+      message: /has no offsets for in/,
+      total: '5',
+    },
+    'a recreated source': { change: recreate, message: /has no offsets for in/, total: '5' },
+  }
+
+  describe.each(Object.keys(CHANGES))('%s', (name) => {
+    const { edited = unnamed(), change, message, total } = CHANGES[name]
+    async function rejected() {
+      const stage = await virtualStage({ in: 1, out: 1 })
+      await stage.send('in', ['a', 'b'])
+      await stage.run(unnamed())
+      await stage.close()
+      await stage.send('in', ['c'])
+      await change?.(stage)
+      const before = await stage.snapshot()
+      for (let i = 0; i < 2; i++) await stage.run(edited)
+      expect(await stage.snapshot()).toEqual(before)
+      expect(stage.failures).toMatchObject([{ code: 'CHANGED' }, { code: 'CHANGED' }])
+      const printed = stage.messages.splice(0)
+      expect(printed).toEqual(matching(message, /To keep the state.*To start again.*reset\(\)/s))
+      return { ...stage, accepted: acceptanceIn(printed[0]!) }
+    }
+
+    test('is rejected until the job is reset', async () => {
+      const { reset, run, values, messages } = await rejected()
+      await reset(edited)
+      await run(edited)
+      expect([await values('out'), messages]).toEqual([['1', '2', '1', '2', '3'], []])
+    })
+
+    test('is rejected until it is accepted once', async () => {
+      const { run, close, values, messages, accepted } = await rejected()
+      await run(edited, accepted)
+      await close()
+      await run(edited)
+      expect([(await values('out')).at(-1), messages]).toEqual([total, []])
+    })
+  })
+
+  test('keeps the total with the printed store name', async () => {
+    const { send, run, close, messages, values } = await virtualStage({ in: 2, out: 1 })
+    for (const define of [unnamed(), unnamed(filtered)]) {
+      await send('in', ['a'])
+      await run(define)
+      await close()
+    }
+    await run(unnamed(filtered, { as: /as: '(.+?)'/.exec(messages.pop()!)![1] }))
+    expect([await values('out'), messages]).toEqual([['1', '2'], []])
+  })
+
+  test('is accepted for idle partitions too, and undoing it is a change again', async () => {
+    const { send, run, close, messages } = await virtualStage({ in: 2, out: 1 })
+    for (const partition of [0, 1]) await send('in', ['a'], { key: `${partition}`, partition })
+    const acceptChanges = ['store:KSTREAM-AGGREGATE-STATE-STORE-0000000002']
+    for (const [define, options] of [
+      [unnamed()],
+      [unnamed(filtered), { acceptChanges }],
+      [unnamed(filtered)],
+    ]) {
+      await run(define, options)
+      await close()
+    }
+    expect(messages).toEqual([])
+    await run(unnamed())
+    expect(messages).toEqual(matching(/STORE-0+1 has missed records of in/))
+  })
+
+  test('is not accepted by the option for an earlier reset', async () => {
+    const stage = await virtualStage({ in: 1, out: 1 })
+    await stage.send('in', ['a'])
+    await stage.run(counting)
+    let accepted = {}
+    for (let i = 0; i < 2; i++) {
+      await stage.close()
+      await commit(stage, 'in', 0)
+      await stage.run(counting, accepted)
+      accepted = acceptanceIn(stage.messages.pop()!)
+      await stage.run(counting, accepted)
+    }
+    expect([await stage.values('out'), stage.messages]).toEqual([['1', '2', '3'], []])
+  })
+
+  test('cannot start because the comparison has failed', async () => {
+    const kafka = await startKafka({ topics: { in: 1, out: 1 } })
+    onTestFinished(() => kafka.stop())
+    const start = (define) => {
+      const builder = new streams.StreamsBuilder()
+      define(builder)
+      const options = { applicationId: 'app', bootstrapServers: kafka.bootstrapServers }
+      const application = new streams.KafkaStreams(builder.build(), options)
+      onTestFinished(() => application.close())
+      return application.start().then(() => application)
+    }
+    await kafka.produce('in', { key: 'k', value: 'a' })
+    const first = await start(unnamed())
+    await kafka.waitForNoLag('app', { timeoutMs: 100_000 })
+    await first.close()
+    kafka.faults.add({ api: 'OffsetFetch', times: 1, then: { error: 'UNKNOWN_SERVER_ERROR' } })
+    await expect(start(unnamed(filtered))).rejects.toThrow('UNKNOWN_SERVER_ERROR')
+  })
+})
+
+test('a recreated side of a join is rejected, although the other side has offsets', async () => {
+  const { send, run, close, remove, create, messages } = await virtualStage({ in: 1, other: 1 })
+  await send('in', ['a'])
+  await run(joining(1000))
+  await send('other', ['a'])
+  await run(joining(1000))
+  await close()
+  await remove('other')
+  await create('other', 1)
+  await run(joining(1000))
+  expect(messages).toEqual(matching(/has no offsets for other/))
+})
+
+test.each([
+  ['a stateless job', (builder) => input(builder).repartition().to('out')],
+  [
+    'a regrouped table',
+    (builder) =>
+      write(
+        builder
+          .table('in', text)
+          .groupBy((key, value) => [key, value], text)
+          .count(),
+      ),
+  ],
+])('a reset of the source of %s is not rejected', async (_, job) => {
+  const stage = await virtualStage({ in: 1, out: 1 })
+  await stage.send('in', ['a', 'b'])
+  await stage.run(job)
+  await stage.close()
+  const last = (await stage.values('out')).at(-1)
+  await commit(stage, 'in', 0)
+  await stage.run(job)
+  expect([(await stage.values('out')).at(-1), stage.messages]).toEqual([last, []])
+})
+
+test('open windows that retention has deleted under an earlier release are rejected', async () => {
+  const stage = await virtualStage({ in: 1, 'app-n-changelog': 1 })
+  const timestamp = stage.now() - 3 * DAY_MS
+  await stage.configure('app-n-changelog', 'retention.ms', `${DAY_MS}`)
+  for (const topic of ['in', 'app-n-changelog']) await stage.send(topic, ['a'], { timestamp })
+  await commit(stage, 'in', 1, JSON.stringify({ times: [['n', timestamp]], isOld: true }))
+  await stage.cluster.pass(5000)
+  const job = windowed(TimeWindows.ofSizeWithNoGrace(HOUR_MS))
+  await stage.run(job)
+  expect(stage.messages).toEqual(matching(/Store n lacks open windows/))
+  for (const options of [acceptanceIn(stage.messages.pop()!), {}]) {
+    await stage.run(job, options)
+    await stage.close()
+  }
+  expect(stage.messages).toEqual([])
 })
 
 test('a reset of the right side of a join is reported', async () => {
@@ -110,6 +311,7 @@ test.each([
   await commit(stage, 'in', 1, metadata)
   await stage.send('in', ['b'])
   await stage.run(counting)
+  if (warnings.length > 0) await stage.run(counting, acceptanceIn(stage.messages[0]!))
   expect([await stage.values('out'), stage.messages]).toEqual([['2'], matching(...warnings)])
 })
 
@@ -127,7 +329,7 @@ test('a reset is reported if the state has the event times of an extractor', asy
 test('a reset is reported if only a partition with a higher offset repeats records', async () => {
   const stage = await virtualStage({ in: 2, out: 1 })
   await stage.send('in', ['a'], { partition: 0 })
-  await stage.send('in', ['a', 'b', 'c'], { partition: 1 })
+  await stage.send('in', ['a', 'b', 'c'], { key: 'other', partition: 1 })
   await stage.run(counting)
   await stage.close()
   const offsets = new Map([1, 2].entries())
@@ -196,7 +398,7 @@ test('a renamed store is reported without listing the topics', async () => {
     await run((builder) => before(input(builder)).groupByKey().count())
     await close()
   }
-  expect(messages).toEqual(matching(/no longer used: KSTREAM-AGGREGATE-STATE-STORE-0+1 /))
+  expect(messages).toEqual(matching(/probably named KSTREAM-AGGREGATE-STATE-STORE-0+1\./))
   expect(metadata).not.toHaveBeenCalledWith(null)
 })
 
@@ -219,7 +421,7 @@ describe('one unread record in a repartition topic', () => {
   test('is reported in the singular if another operator takes the topic', async () => {
     const { run, messages } = await afterFirstRun()
     await run(routes(['b', 'a']))
-    expect(messages).toEqual(matching(/The 1 unread record of \S+ seems to reach/))
+    expect(messages).toEqual(matching(/has 1 unread record, but another operator/))
   })
 
   test('is reported although the first attempt to count it fails', async () => {
@@ -232,7 +434,7 @@ describe('one unread record in a repartition topic', () => {
       return Promise.reject(new KafkaError(errors.LEADER_NOT_AVAILABLE, name))
     })
     await run((builder) => input(builder).to('a'))
-    expect([hasFailed, messages]).toEqual([true, matching(/lack 1 unread record/)])
+    expect([hasFailed, messages]).toEqual([true, matching(/has 1 unread record/)])
   })
 })
 
@@ -240,34 +442,21 @@ describe('a group without offsets', () => {
   const regrouping = (builder) => write(input(builder).groupBy(String, text).count({ as: 'n' }))
   const moving = (builder) => input(builder).repartition().to('out')
 
-  test.each([counting, regrouping, moving])(
-    'is reported after a crash in batch 1 only if a store has counted it (%#)',
-    async (job) => {
-      const { send, run, close, messages, cluster } = await virtualStage({ in: 1, out: 1 })
-      const real = Consumer.prototype.commit
-      const crash = vi.spyOn(Consumer.prototype, 'commit').mockImplementation(function (offsets) {
-        const isProgress = offsets!.some(({ offset }) => offset > 0)
-        return isProgress ? Promise.reject(new Error('crash')) : real.call(this, offsets)
-      })
-      onTestFinished(() => crash.mockRestore())
+  describe.each(GUARANTEES)('is not left by a crash (%s)', (processingGuarantee) => {
+    const cases = [counting, regrouping, moving].flatMap((job, i) =>
+      [1, 2, 3, 4].map((nth) => [i, nth, job] as const),
+    )
+    test.each(cases)('of job %i before write %i', async (_, nth, job) => {
+      const { send, startMortal, start, messages, cluster } = await virtualStage({ in: 1, out: 1 })
       await send('in', ['a'])
-      await run(job)
-      await close()
-      crash.mockRestore()
-      expect(messages.splice(0)).toEqual(matching(/crash/))
-      await cluster.pass(60_000)
-      await run(job)
-      expect(messages).toEqual(job === counting ? matching(/never committed/) : [])
-    },
-  )
-
-  test('does not delay the first results and state until a commit succeeds', async () => {
-    const { send, run, values, records } = await virtualStage({ in: 1, out: 1 })
-    const crash = vi.spyOn(Consumer.prototype, 'commit').mockRejectedValue(new Error('crash'))
-    onTestFinished(() => crash.mockRestore())
-    await send('in', ['a'])
-    await run(counting)
-    expect([await values('out'), (await records('app-n-changelog')).length]).toEqual([['1'], 1])
+      const options = { processingGuarantee, warn: () => undefined }
+      const stop = crashAtWrite(nth, startMortal(job, options).crash)
+      await cluster.pass(6000)
+      stop()
+      const second = start(job, options)
+      await cluster.until(() => second.state !== 'REBALANCING', 60_000)
+      expect([second.state, messages]).toEqual(['RUNNING', []])
+    })
   })
 
   test.each(GUARANTEES)('is not left by a punctuator (%s)', async (processingGuarantee) => {
@@ -289,7 +478,7 @@ describe('a group without offsets', () => {
     const { send, run, now, messages } = await virtualStage({ in: 1, out: 1, 'app-n-changelog': 1 })
     await send('app-n-changelog', ['\0\0\0\0\0\0\0\x01'], { timestamp: now() - 1 })
     await run(counting)
-    expect(messages).toEqual(matching(/has no offsets.*never committed/))
+    expect(messages).toEqual(matching(/has no offsets/))
   })
 
   test('is reported after its deletion, with advice on the output topics', async () => {
@@ -299,7 +488,7 @@ describe('a group without offsets', () => {
     await close()
     await pass(deleteGroup(admin, 'app'))
     await run(counting)
-    expect(messages).toEqual(matching(/has no offsets.*counts again.*recreate.* output topics/))
+    expect(messages).toEqual(matching(/has no offsets.*count again.*recreate.* output topics/s))
   })
 })
 
@@ -341,7 +530,7 @@ test("a reset of only a table's topic is not reported", async () => {
 test('a rolling upgrade from a release without metadata is not taken for a reset', async () => {
   const stage = await virtualStage({ in: 1, out: 1 })
   await stage.send('in', ['a'])
-  await stage.run(counting)
+  await stage.run(counting, { processingGuarantee: 'at_least_once' })
   const real = Consumer.prototype.commit
   // The running instance now acts as an early release, and then falls behind.
   const early = vi.spyOn(Consumer.prototype, 'commit').mockImplementation(function (offsets) {
@@ -380,12 +569,10 @@ describe('an edit of two unnamed counts', () => {
     expect(await messagesAfter(counts(['a', 'b']), counts(['b', 'c']))).toEqual([])
   })
 
-  test('pairs the old names with the new ones, and mentions the results so far', async () => {
+  test('pairs the old names with the new ones', async () => {
     const moved = counts(['b', 'a'], (stream) => stream.peek(String))
     expect(await messagesAfter(counts(['a', 'b']), moved)).toEqual(
-      matching(
-        /used: \S+01 \(probably now \S+07\), \S+06 \(probably now \S+02\).*stay in the output/,
-      ),
+      matching(/\S+02 has no state.*as: '\S+06'.*\n.*\S+07 has no state.*as: '\S+01'/),
     )
   })
 
@@ -420,7 +607,8 @@ describe('after partitions were added to a running job', () => {
       in: 2,
       out: 1,
     })
-    await send('in', ['a'], { key: moving, partition: 0 })
+    // A key that the job has seen would stop it before its state is separated.
+    await send('in', ['a'], { key: partition === 2 ? moving : 'other', partition: 0 })
     await run(counting)
     await pass(increasePartitions(admin, ['in'], 3))
     admin.invalidateTopic('in')
@@ -460,29 +648,70 @@ describe('after partitions were added to a running job', () => {
   })
 })
 
-test.each(['classic', 'streams'] as const)(
-  "the guide's commands start a job again, with the %s protocol",
-  async (groupProtocol) => {
-    const stage = await virtualStage({ in: 1, out: 1 }, [
-      'group.streams.initial.rebalance.delay.ms=0',
-    ])
-    const guide = readManual('docs/add-ons/streams-running.md')
-    const [, commands] = /### Start again.*?```sh\n(.*?)\n```/s.exec(guide)!
-    const totals = (builder) =>
-      write(
-        input(builder)
-          .groupBy(String, { ...text, name: 'by-page' })
-          .count({ as: 'totals' }),
-      )
-    const options = { applicationId: 'views', groupProtocol }
-    await stage.send('in', ['a', 'b'])
-    await stage.run(totals, options)
-    await stage.close()
-    for (const line of commands!.split('\n')) await samsa(stage, `${line} ${AT_STAGE}`)
-    await stage.run(totals, options)
-    expect([await stage.values('out'), stage.messages]).toEqual([['1', '2', '1', '2'], []])
-  },
-)
+describe('reset()', () => {
+  const totals = (name, as) => (builder) =>
+    write(
+      input(builder)
+        .groupBy(String, { ...text, name })
+        .count({ as }),
+    )
+
+  test.each(['classic', 'streams'] as const)(
+    'starts an edited job again, with the %s protocol',
+    async (groupProtocol) => {
+      const stage = await virtualStage({ in: 1, out: 1, 'app-2-n-changelog': 1 }, [
+        'group.streams.initial.rebalance.delay.ms=0',
+      ])
+      await stage.send('in', ['a', 'b'])
+      await stage.run(totals('old', 'old'), { groupProtocol })
+      await stage.close()
+      await stage.reset(totals('new', 'new'), { groupProtocol })
+      expect([...(await stage.snapshot()).ends.keys()].sort()).toEqual([
+        'app-2-n-changelog',
+        'in',
+        'out',
+      ])
+      await stage.run(totals('new', 'new'), { groupProtocol })
+      expect([await stage.values('out'), stage.messages]).toEqual([['1', '2', '1', '2'], []])
+    },
+  )
+
+  test('deletes nothing while an instance runs', async () => {
+    const stage = await virtualStage({ in: 1, out: 1 })
+    await stage.send('in', ['a'])
+    await stage.run(counting)
+    const before = await stage.snapshot()
+    await expect(stage.reset(counting)).rejects.toMatchObject({ code: 'APPLICATION_ID_IN_USE' })
+    expect(await stage.snapshot()).toEqual(before)
+  })
+
+  test('works before the first run, and with state on disk, as the guide shows', async () => {
+    const kafka = await startKafka({ topics: { in: 1, out: 1 } })
+    onTestFinished(() => kafka.stop())
+    const [, code] = /### Start again.*?```js\n(.*?)\n```/s.exec(
+      readManual('docs/add-ons/streams-running.md'),
+    )!
+    const AsyncFunction = (async () => {}).constructor as FunctionConstructor
+    const options = {
+      applicationId: 'app',
+      bootstrapServers: kafka.bootstrapServers,
+      stateDir: scratchDirectory(),
+      warn: vi.fn(),
+    }
+    await kafka.produce('in', { key: 'k', value: 'a' })
+    for (let i = 0; i < 2; i++) {
+      const builder = new streams.StreamsBuilder()
+      counting(builder)
+      const application = new streams.KafkaStreams(builder.build(), options)
+      await new AsyncFunction('streams', code!)(application)
+      await kafka.waitForNoLag('app', { timeoutMs: 100_000 })
+      await application.close()
+      await expect(application.reset()).rejects.toMatchObject({ code: 'CLOSED' })
+    }
+    const values = (await kafka.records('out')).map(({ value }) => value)
+    expect([values, options.warn.mock.calls]).toEqual([['1', '1'], []])
+  })
+})
 
 describe('results that are older than the retention of their topic', () => {
   const copying = (builder) => builder.stream('in', timed).to('out')

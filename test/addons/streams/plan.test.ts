@@ -8,9 +8,8 @@ import {
 import { Names, planOf } from '../../../src/addons/streams/runtime/plan.ts'
 
 const text = { key: Serdes.string, value: Serdes.string }
-const DAY = 86_400_000
 
-test('internal topics are named and configured as in Kafka Streams', () => {
+test('internal topics are named as in Kafka Streams, and changelogs are only compacted', () => {
   const builder = new StreamsBuilder()
   const grouped = builder.stream('in', text).groupBy((_key, value) => value, text)
   grouped.count({ as: 'all' })
@@ -22,14 +21,13 @@ test('internal topics are named and configured as in Kafka Streams', () => {
   const { internalTopics } = planOf(topology, new Names(topology, 'app'), new Map([['in', 3]]))
   const time = { 'message.timestamp.type': 'CreateTime' }
   const passage = { 'cleanup.policy': 'delete', 'segment.bytes': '52428800', 'retention.ms': '-1' }
-  const kept = (ms: number) => ({ 'cleanup.policy': 'compact,delete', 'retention.ms': String(ms) })
   const expected = {
     'app-all-repartition': passage,
     'app-windows-repartition': passage,
     'app-sessions-repartition': passage,
     'app-all-changelog': { 'cleanup.policy': 'compact' },
-    'app-windows-changelog': kept(1500 + DAY),
-    'app-sessions-changelog': kept(9000 + DAY),
+    'app-windows-changelog': { 'cleanup.policy': 'compact' },
+    'app-sessions-changelog': { 'cleanup.policy': 'compact' },
   }
   expect(Object.fromEntries(internalTopics.map(({ name, configs }) => [name, configs]))).toEqual(
     Object.fromEntries(Object.entries(expected).map(([name, own]) => [name, { ...time, ...own }])),

@@ -1,5 +1,5 @@
-// With exactly-once processing, the tasks that write a topic that the application reads commit in
-// the first task's transaction. A producer with a task's transactional ID acts as its former owner.
+// With exactly-once processing, all tasks of an instance commit in the first task's
+// transaction. A producer with a task's transactional ID acts as its former owner.
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { TransactionalProducer } from '../../../src/client/index.ts'

@@ -13,8 +13,8 @@ import { startKafka } from '../../../src/testing/index.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 
 export const GUARANTEES = ['at_least_once', 'exactly_once_v2'] as const
-/** For expensive tests. Tests without a list of guarantees already run with at-least-once. */
-export const SAMPLED_GUARANTEES = sampleAt([1], GUARANTEES)
+/** For expensive tests. Tests without a list of guarantees already run with exactly-once. */
+export const SAMPLED_GUARANTEES = sampleAt([0], GUARANTEES)
 export const PATIENT = { timeoutMs: 300_000 }
 export const text = { key: Serdes.string, value: Serdes.string }
 
@@ -34,7 +34,7 @@ export async function stage(topics: Record<string, number>, options = {}) {
       applicationId: 'app',
       bootstrapServers,
       failed,
-      // Many tests use small timestamps, which cause the warning about old events.
+      // Many tests use small timestamps, which cause the warning about expired results.
       warn: () => undefined,
       ...more,
     })

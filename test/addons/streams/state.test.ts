@@ -17,6 +17,7 @@ import { Replicas } from '../../../src/addons/streams/runtime/replicas.ts'
 import { StateDirectory } from '../../../src/addons/streams/runtime/state-directory.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
+import { acceptanceIn } from './virtual-stage.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 import { fullTest } from '../../support/full-test.ts'
 
@@ -115,15 +116,19 @@ fullTest('state that is corrupt or belongs to another changelog is restored agai
   ])
   await second.close()
   await deleteTopics(client, [CHANGELOG])
-  expect(countsOf(await run(counting(), { stateDir, warn }))).toEqual({})
+  const acceptChanges = ['store:counts']
+  expect(countsOf(await run(counting(), { stateDir, warn, acceptChanges }))).toEqual({})
   expect(warn).toHaveBeenCalledWith(
     'Restoring store counts-1 from the beginning, because its local state cannot be reused: its topic was recreated',
   )
 })
 
 fullTest('a store whose type has changed is rejected until its changelog is deleted', async () => {
-  const { kafka, client, run } = await stage({ in: 2, out: 1 })
+  // Without the layout in the commits, only the state directory shows the change.
+  const config = { 'offset.metadata.max.bytes': 200 }
+  const { kafka, client, run } = await stage({ in: 2, out: 1 }, { config })
   const stateDir = directory()
+  const acceptChanges = ['store:counts']
   const windowed = (windows) => {
     const builder = new StreamsBuilder()
     builder.stream('in', text).groupByKey().windowedBy(windows).count({ as: 'counts' })
@@ -137,7 +142,7 @@ fullTest('a store whose type has changed is rejected until its changelog is dele
     return failed.mock.lastCall![0].message
   }
   const countOnce = async (builder) => {
-    const streams = await run(builder, { stateDir })
+    const streams = await run(builder, { stateDir, acceptChanges })
     await count(kafka, 'a')
     await streams.close()
   }
@@ -160,7 +165,8 @@ test('the error for a changelog record that cannot be restored names the store',
   const windows = SessionWindows.ofInactivityGapAndGrace(1000, 0)
   builder.stream('in', text).groupByKey().windowedBy(windows).count({ as: 'counts' })
   const failed = vi.fn()
-  await run(builder, { failed })
+  const { message } = await run(builder).catch((error) => error)
+  await run(builder, { failed, ...acceptanceIn(message) })
   await soon(() => expect(failed.mock.lastCall?.[0].message).toContain('changelog of store counts'))
 })
 
@@ -365,11 +371,12 @@ fullTest(
     }
     await (await run(builder, { groupProtocol: 'streams' })).close()
     const failed = vi.fn()
-    await run(counting(), { groupProtocol: 'streams', failed })
+    const acceptChanges = ['store:counts']
+    await run(counting(), { groupProtocol: 'streams', failed, acceptChanges })
     await soon(() =>
       expect(failed.mock.lastCall?.[0].message).toContain('already has a different topology'),
     )
-    await (await run(counting())).close()
+    await (await run(counting(), { acceptChanges })).close()
     expect((await run(counting(), { groupProtocol: 'streams' })).tasks().active).toHaveLength(2)
   },
 )

@@ -9,9 +9,18 @@ import {
 } from '../../../src/addons/streams/index.ts'
 import { NETWORK } from '../../../src/addons/streams/options.ts'
 import { Coordinator } from '../../../src/client/admin.ts'
-import { consume, type ConsumedRecord, produce } from '../../../src/client/index.ts'
+import {
+  committedOffsetsAndMetadata,
+  consume,
+  type ConsumedRecord,
+  LATEST,
+  Link,
+  produce,
+  topicOffsets,
+} from '../../../src/client/index.ts'
 import { alterTopicConfigs } from '../../../src/client/configs.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
+import { NodeNetwork } from '../../../src/simulation/simulated-network.ts'
 import { startHarness } from '../../client/cluster-harness.ts'
 import { text } from './stage.ts'
 
@@ -27,7 +36,27 @@ const SETTINGS = [
   'transaction.state.log.min.isr=1',
   'log.retention.check.interval.ms=2000',
   'log.initial.task.delay.ms=0',
+  'samsa.record.age=timestamp',
 ]
+
+/** Returns the option that an error of start() prints. */
+export function acceptanceIn(message: string): { acceptChanges: string[] } {
+  const [, list] = /acceptChanges: \[(.*)\]/.exec(message)!
+  return { acceptChanges: list!.split(', ').map((name) => name.slice(1, -1)) }
+}
+
+/** Calls `crash` before the nth request that writes or commits. The result ends that, and
+ * returns a positive number if there was no crash. */
+export function crashAtWrite(nth: number, crash: () => void): () => number {
+  const writes = ['Produce', 'OffsetCommit', 'TxnOffsetCommit', 'EndTxn']
+  const real = Link.prototype.call
+  const spy = vi.spyOn(Link.prototype, 'call').mockImplementation(function (call) {
+    if (writes.includes(call.api.name) && --nth === 0) crash()
+    return real.call(this, call)
+  })
+  onTestFinished(() => spy.mockRestore())
+  return () => (spy.mockRestore(), nth)
+}
 
 export type VirtualStage = Awaited<ReturnType<typeof virtualStage>>
 
@@ -43,14 +72,14 @@ export async function virtualStage(topics: Record<string, number>, set: string[]
   vi.spyOn(process, 'emitWarning').mockImplementation((message) => void messages.push(`${message}`))
   const failures: Error[] = []
   const failed = (error) => void (failures.push(error), messages.push(error.message))
+  let nextHost = 200
   const open = new Set<KafkaStreams>()
   const close = async () => {
     for (const streams of open) await pass(streams.close(), 60_000)
     open.clear()
   }
   onTestFinished(close)
-  /** Starts an application, without waiting for it. */
-  const start = (
+  const create = (
     define: (builder: StreamsBuilder) => unknown,
     more: Partial<KafkaStreamsOptions> = {},
   ) => {
@@ -63,7 +92,11 @@ export async function virtualStage(topics: Record<string, number>, set: string[]
       [NETWORK]: cluster.wires.shared,
       failed,
     }
-    const streams = new KafkaStreams(builder.build(), { ...options, ...more })
+    return new KafkaStreams(builder.build(), { ...options, ...more })
+  }
+  /** Starts an application, without waiting for it. */
+  const start = (...how: Parameters<typeof create>) => {
+    const streams = create(...how)
     open.add(streams)
     streams.start().catch(failed)
     return streams
@@ -88,6 +121,27 @@ export async function virtualStage(topics: Record<string, number>, set: string[]
     failures,
     start,
     close,
+    reset: (...how: Parameters<typeof create>) => pass(create(...how).reset(), 60_000),
+    /** Starts an application that `crash` ends like kill -9. */
+    startMortal(...[define, more]: Parameters<typeof create>) {
+      const network = new NodeNetwork(cluster.wires, nextHost++, cluster.clock)
+      let isDead = false
+      const warn = (message: string) => isDead || messages.push(message)
+      const options = { [NETWORK]: network, closeTimeoutMs: 5000, warn }
+      const streams = start(define, { ...options, ...more })
+      const crash = () => {
+        isDead = true
+        network.kill()
+        void streams.close()
+      }
+      return { streams, crash }
+    },
+    /** Returns the topics with their end offsets, and the offsets of the group `app`. */
+    async snapshot() {
+      const topics = (await pass(admin.metadata(null))).topics.filter((one) => !one.isInternal)
+      const ends = await pass(topicOffsets(admin, topics, LATEST))
+      return { ends, committed: await pass(committedOffsetsAndMetadata(admin, 'app')) }
+    },
     records,
     now: () => cluster.clock.now(),
     values: async (topic: string) => (await records(topic)).map(({ value }) => `${value}`),

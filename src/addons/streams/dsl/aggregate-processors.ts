@@ -13,7 +13,7 @@ import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { Change, StreamRecord, Window, Windowed } from '../record.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { SessionStore } from '../state/session-store.ts'
-import type { StoreBuilder, Stored } from '../state/state-store.ts'
+import type { Expiry, StoreBuilder, Stored } from '../state/state-store.ts'
 import type { WindowStore } from '../state/window-store.ts'
 import type { SessionWindows, TimeWindows } from '../windows.ts'
 import { tableCache, type TableFlags, windowedCache, windowedId } from './table-cache.ts'
@@ -58,15 +58,16 @@ export function windowUpdater(context: OperatorContext): (update: () => void) =>
 }
 
 /**
- * Returns the time before which windows had expired from a store when it was restored. With
- * at-least-once processing, the changelog can be ahead of the committed offsets. A repeated record
- * must not start such a window again, because the result would replace the complete one.
+ * Returns the time before which a restored store lacks windows that may look open. A record must
+ * not start such a window again, because the result would replace the complete one. This happens
+ * after the grace period was raised, and with at-least-once processing, where the changelog can be
+ * ahead of the committed offsets.
  */
 export function expiredAtRestore(
   context: OperatorContext,
-  store: { readonly expiredBefore: number },
+  { expiry: { expiredBefore, removedBefore } }: { readonly expiry: Expiry },
 ): number {
-  return context.isExactlyOnce ? -Infinity : store.expiredBefore
+  return context.isExactlyOnce && removedBefore === expiredBefore ? -Infinity : removedBefore
 }
 
 export function aggregateStream<K, V, VR>(

@@ -1,7 +1,6 @@
 // An active task on a cluster. It restores its stores from their changelogs and tracks its position
 // in each input topic. To process records in timestamp order, it waits while an input partition has
 // no queued records but is known to have more on the broker.
-import { maxOf } from '../../../../base/arrays.ts'
 import { assert } from '../../../../base/assert.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
@@ -18,13 +17,18 @@ import {
 } from '../../../client/index.ts'
 import type { RecordQueue } from '../record-queue.ts'
 import type { Task } from '../task.ts'
-import { formatMetadata, type Layout, parseMetadata } from './commit-metadata.ts'
+import {
+  checksumOf,
+  describesLayout,
+  formatMetadata,
+  type Layout,
+  parseMetadata,
+} from './commit-metadata.ts'
 import type { Outbox } from './outbox.ts'
-import { ADDITIONAL_RETENTION_MS, type Names, type PlannedTask } from './plan.ts'
+import type { Names, PlannedTask } from './plan.ts'
 import type { Prepare } from './preparation.ts'
 import type { Replica } from './replicas.ts'
 import { type Changelog, endOf, restore } from './restore.ts'
-import type { StateWarnings } from './state-warnings.ts'
 
 /** The task's position in one input partition. */
 interface InputPosition {
@@ -63,7 +67,6 @@ export interface ActiveTaskOptions {
   readonly prepare: Prepare
   /** The local state of each store, by store name. */
   readonly replicas: ReadonlyMap<string, Replica>
-  readonly stateWarnings: StateWarnings
   readonly describeInput: (topic: string) => { stores: readonly number[]; layout: Layout }
 }
 
@@ -96,8 +99,6 @@ export class ActiveTask {
   readonly #options: ActiveTaskOptions
   /** The end offset of each changelog, as of the restore or of this instance's last write. */
   readonly #changelogEnds = new Map<string, number>()
-  /** The inputs that had a commit when this task was opened. Null after its own first commit. */
-  #earlierCommits: Set<string> | null = null
   /** The offset of the last record that this task has written to each changelog. */
   readonly #lastWritten = new Map<string, number>()
 
@@ -112,14 +113,10 @@ export class ActiveTask {
   /** Restores the stores, determines the offsets to resume from and creates the processors. */
   async open(): Promise<void> {
     const { planned, names, client, task } = this.#options
-    /** The oldest restored timestamp of each store whose changelog has lost records. */
-    const partial = new Map<string, number>()
     for (const [name, store] of task.stores) {
       const changelog = this.#changelog(name)
       const replica = this.#options.replicas.get(name)!
-      const isPartial = replica.isPartial && replica.offsets.size === 0
-      const { end, oldestTimestamp } = await restore(this.#options, changelog, { store, replica })
-      if (isPartial) partial.set(name, oldestTimestamp)
+      const end = await restore(this.#options, changelog, { store, replica })
       this.#changelogEnds.set(changelog.topic, end)
     }
     const ids = await this.#topicIds()
@@ -134,34 +131,30 @@ export class ActiveTask {
         committed.get(topic)?.offset ??
         (await listOffsets(client, topic, [partition], edge)).get(partition) ??
         0
-      // With reset 'latest', commit the start offset immediately. Otherwise a restarted task would
-      // start at a later end offset. Also commit an offset without metadata again, so that the next
-      // run does not take it for a reset.
-      const isKnown = committed.has(topic) ? committed.get(topic)!.metadata : edge === EARLIEST
-      const known = isKnown ? start : -1
+      const known = this.#needsCommit(topic, committed.get(topic), edge === LAST_STABLE)
+        ? -1
+        : start
       const offsets = { next: start, committed: known, ...UNREAD }
       const position = { queue, topicId: ids.get(topic)!, ...offsets }
       this.positions.set(topic, position)
       this.#inputs.push(position)
     }
-    this.#earlierCommits = new Set(committed.keys())
-    const wasOld = [...committed.values()].some(({ metadata }) => parseMetadata(metadata).isOld)
-    const hasWindows = planned.part.stores.some(
-      ({ name, retentionMs }) =>
-        retentionMs !== null &&
-        partial.get(name) !== Infinity &&
-        this.#changelogEnds.get(names.changelog(name))! > 0,
-    )
-    for (const store of planned.part.stores.filter(({ name }) => partial.has(name))) {
-      const found = {
-        oldestTimestamp: partial.get(store.name)!,
-        streamTime: this.#streamTime(),
-        wasOld,
-        hasWindows,
-      }
-      this.#options.stateWarnings.restored(store, found)
-    }
     task.start()
+  }
+
+  /** Returns true if the start offset of an input must be committed before its first record. */
+  #needsCommit(
+    topic: string,
+    last: TopicPartitionOffset | undefined,
+    startsAtEnd: boolean,
+  ): boolean {
+    const description = this.#options.describeInput(topic)
+    // The next run must not find a change again that this run has accepted.
+    if (last !== undefined) return !describesLayout(last.metadata, description)
+    // A restarted task would start at a later end offset.
+    if (startsAtEnd) return true
+    // The next run would take state without offsets for a deleted group.
+    return description.layout.stores.length > 0
   }
 
   /** Returns false if a changelog has lost records that its store contains. */
@@ -221,24 +214,29 @@ export class ActiveTask {
 
   #metadata(topic: string): string {
     const times = Array.from(this.task.observedTimes, ([name, { ms }]) => [name, ms] as const)
-    const now = this.#options.client.clock.now()
     const newest = this.task.newestInput()
-    // An operator after a filter can be idle for days while the task's input is current.
-    const eventTime = Math.max(this.#streamTime() ?? now, newest.timestamp)
-    const isOld = eventTime < now - ADDITIONAL_RETENTION_MS || undefined
-    return formatMetadata({ times, isOld, newest, ...this.#options.describeInput(topic) })
-  }
-
-  /** Returns the highest time that an operator has observed, or null if none keeps a time. */
-  #streamTime(): number | null {
-    const times = Array.from(this.task.observedTimes.values(), ({ ms }) => ms)
-    return times.length === 0 ? null : maxOf(times)
+    const expired = [...this.task.stores].flatMap(([name, { expiry }]) =>
+      expiry !== undefined && expiry.removedBefore > 0
+        ? [[name, expiry.removedBefore] as const]
+        : [],
+    )
+    const started = [...this.positions]
+      .filter(([other, position]) => other !== topic && nextToProcess(position) > 0)
+      .map(([other]) => checksumOf(other))
+    return formatMetadata({
+      times,
+      newest,
+      expired,
+      started,
+      ...this.#options.describeInput(topic),
+    })
   }
 
   /** Restores the observed times from offset metadata. */
   #observe(metadata: string | undefined): void {
     const { observedTimes } = this.task
-    const { times, future, newest = future } = parseMetadata(metadata)
+    const { times, future, newest = future, expired = [] } = parseMetadata(metadata)
+    for (const [name, time] of expired) this.task.stores.get(name)?.expiry?.noteRemoved(time)
     if (newest !== undefined) this.task.restoreStreamTime(newest)
     for (const [name, ms] of times) {
       observedTimes.set(name, { ms: Math.max(ms, observedTimes.get(name)?.ms ?? 0) })
@@ -383,29 +381,17 @@ export class ActiveTask {
   offsetsToCommit({ evenIfUnchanged }: { evenIfUnchanged: boolean }): TopicPartitionOffset[] {
     const all = [...this.positions]
     const isAhead = (position: InputPosition) => nextToProcess(position) > position.committed
-    const hasMoved = all.some(([, position]) => isAhead(position))
-    // The first commit includes idle inputs, whose metadata may describe an earlier topology.
-    const moved = all.filter(([topic, one]) => isAhead(one) || this.#earlierCommits?.has(topic))
+    const moved = all.filter(([, position]) => isAhead(position))
+    // The metadata of each input lists the others that have started.
+    const needsAll =
+      moved.length === 0 ? evenIfUnchanged : moved.some(([, one]) => one.committed <= 0)
     const { partition } = this
-    return (hasMoved ? moved : evenIfUnchanged ? all : []).map(([topic, position]) => {
+    return (needsAll ? all : moved).map(([topic, position]) => {
       return { topic, partition, offset: nextToProcess(position), metadata: this.#metadata(topic) }
     })
   }
 
-  /**
-   * Returns true if the task has never committed, and feeds stores or repartition topics. The next
-   * run could take data in those, without any offset, for a deleted group.
-   */
-  needsFirstCommit(): boolean {
-    if (this.#earlierCommits?.size !== 0) return false
-    return [...this.positions.keys()].some((topic) => {
-      const { layout } = this.#options.describeInput(topic)
-      return layout.stores.length + layout.repartitions.length > 0
-    })
-  }
-
   committed(offsets: readonly TopicPartitionOffset[]): void {
-    if (offsets.length > 0) this.#earlierCommits = null
     for (const { topic, offset } of offsets) this.positions.get(topic)!.committed = offset
   }
 

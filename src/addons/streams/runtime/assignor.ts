@@ -5,7 +5,7 @@ import { maxOf, pushAll } from '../../../../base/arrays.ts'
 import { groupBy } from '../../../../base/maps.ts'
 import type { Assignor } from '../../../client/index.ts'
 import type { Plan } from './plan.ts'
-import type { TopologyConflicts } from './topology-conflicts.ts'
+import type { Job, TopologyConflicts } from './topology-conflicts.ts'
 
 export interface Member {
   readonly id: string
@@ -18,6 +18,7 @@ export interface Member {
    * no standby tasks itself.
    */
   readonly standbys?: number
+  readonly job?: Job | undefined
 }
 
 /** Reports an instance's local copies of state to the assignor, and receives its standby tasks. */
@@ -29,6 +30,10 @@ export interface LocalState {
 
 const WARM = 'warm '
 const STANDBYS = 'standbys '
+const JOB = 'job '
+/** From the leader: the description of the job that keeps this member out. */
+const REJECTED = 'rejected '
+/** From a leader of a release up to 0.10.0: a subscribed topic that it does not read. */
 const UNASSIGNED = 'unassigned '
 
 /**
@@ -114,7 +119,7 @@ export function taskAssignor(
   copies?: LocalState,
   conflicts?: TopologyConflicts,
 ): Assignor {
-  let unassigned: string[] = []
+  let rejections = new Map<string, string>()
   let standbys = new Map<string, string[]>()
   return {
     name: 'samsa-streams',
@@ -122,25 +127,31 @@ export function taskAssignor(
     userData() {
       const warm = copies?.warm().map((task) => WARM + task) ?? []
       const instruction = copies?.standbys ? [STANDBYS + String(copies.standbys)] : []
-      return Buffer.from(JSON.stringify([...owned(), ...warm, ...instruction]))
+      const job = conflicts ? [JOB + JSON.stringify(conflicts.job())] : []
+      return Buffer.from(JSON.stringify([...owned(), ...warm, ...instruction, ...job]))
     },
     userDataFor(memberId) {
-      const words = [
-        ...(standbys.get(memberId) ?? []),
-        ...unassigned.map((one) => UNASSIGNED + one),
-      ]
-      return Buffer.from(standbys.has(memberId) || words.length > 0 ? JSON.stringify(words) : '')
+      const other = rejections.get(memberId)
+      const words = other === undefined ? standbys.get(memberId) : [REJECTED + other]
+      return Buffer.from(words === undefined ? '' : JSON.stringify(words))
     },
     assigned(userData, assignment) {
       const words = wordsOf(userData)
+      for (const other of suffixesAfter(REJECTED, words)) conflicts?.reject(other)
+      conflicts?.admit([...assignment.keys()], suffixesAfter(UNASSIGNED, words))
       copies?.assigned(words.filter((word) => !word.startsWith(UNASSIGNED)))
-      conflicts?.noteUnassigned(suffixesAfter(UNASSIGNED, words))
-      conflicts?.noteAssigned([...assignment.keys()])
     },
-    async assign(members) {
-      const { tasks } = await plan()
-      unassigned = conflicts?.unread(members.flatMap(({ topics }) => topics)) ?? []
-      const all = members.map(({ memberId, userData }) => memberOf(memberId, wordsOf(userData)))
+    async assign(subscribers) {
+      const members = subscribers.map(({ memberId, userData }) =>
+        memberOf(memberId, wordsOf(userData)),
+      )
+      const chosen = conflicts?.choose(members.flatMap(({ job }) => job ?? []))
+      const isRejected = ({ job }: Member) => job !== undefined && job.checksum !== chosen?.checksum
+      rejections = new Map(members.filter(isRejected).map(({ id }) => [id, chosen!.description]))
+      const all = members.filter((member) => !isRejected(member))
+      // A rejected leader does not know the tasks of the others. It leaves, and they rebalance.
+      const isLeaderRejected = chosen?.checksum !== conflicts?.job().checksum
+      const tasks: Plan['tasks'] = isLeaderRejected ? new Map() : (await plan()).tasks
       const active = assignTasks([...tasks.keys()], all)
       const stateful = [...tasks].filter(([, task]) => task.part.stores.length > 0)
       standbys = assignStandbys(
@@ -149,7 +160,8 @@ export function taskAssignor(
         active,
       )
       return new Map(
-        Array.from(active, ([memberId, mine]) => {
+        members.map(({ id: memberId }) => {
+          const mine = active.get(memberId) ?? []
           const assignment = new Map<string, number[]>()
           for (const { topics, partition } of mine.map((id) => tasks.get(id)!)) {
             for (const topic of topics) {
@@ -169,6 +181,7 @@ function memberOf(id: string, words: readonly string[]): Member {
     active: words,
     warm: suffixesAfter(WARM, words),
     standbys: Number(suffixesAfter(STANDBYS, words)[0] ?? 0),
+    job: suffixesAfter(JOB, words).map((text) => JSON.parse(text) as Job)[0],
   }
 }
 

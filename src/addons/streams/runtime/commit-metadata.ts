@@ -6,8 +6,12 @@ import type { StoreKind } from '../state/state-store.ts'
 
 export interface CommitMetadata {
   readonly times: readonly (readonly [string, number])[]
-  /** Set if the events were so old that retention may delete their open windows. */
+  /** Set up to 0.10.0 if the events were so old that retention could delete their open windows. */
   readonly isOld?: true | undefined
+  /** By store, the time before which its changelog may have lost expired windows. */
+  readonly expired?: readonly (readonly [string, number])[] | undefined
+  /** The checksums of the names of the task's other inputs that have had records. */
+  readonly started?: readonly number[] | undefined
   /** The record that has set the task's stream time. */
   readonly newest?: TimedInput
   /** Earlier releases wrote this instead of `newest`, and only for a time in the future. */
@@ -51,16 +55,29 @@ export interface StoreLayout extends Named {
 const MAX_METADATA_BYTES = 4096
 
 /** Returns as much of the metadata as fits into MAX_METADATA_BYTES. */
-export function formatMetadata({ times, isOld, newest, stores, layout }: CommitMetadata): string {
-  for (const more of [{ newest, stores, layout }, { newest, stores }, {}]) {
-    const text = JSON.stringify({ times, isOld, ...more })
+export function formatMetadata(metadata: CommitMetadata): string {
+  const { times, newest, stores, layout } = metadata
+  const expired = metadata.expired?.length ? metadata.expired : undefined
+  const started = metadata.started?.length ? metadata.started : undefined
+  const short = { newest, expired, stores }
+  for (const more of [{ ...short, started, layout }, { ...short, layout }, short, {}]) {
+    const text = JSON.stringify({ times, ...more })
     if (Buffer.byteLength(text) <= MAX_METADATA_BYTES) return text
   }
   return JSON.stringify({ times: [], newest })
 }
 
 export function withoutLayout(text: string): string {
-  return formatMetadata({ ...parseMetadata(text), layout: undefined })
+  return formatMetadata({ ...parseMetadata(text), layout: undefined, started: undefined })
+}
+
+/** Returns true if the metadata of a commit has these stores and this layout, and no finding. */
+export function describesLayout(
+  text: string | undefined,
+  { stores, layout }: Pick<CommitMetadata, 'stores' | 'layout'>,
+): boolean {
+  const old = parseMetadata(text)
+  return JSON.stringify([old.stores, old.layout]) === JSON.stringify([stores, layout]) && !old.isOld
 }
 
 /** Ignores other metadata, which tools and other releases may have committed. */

@@ -202,7 +202,7 @@ export class DropWarnings implements DropListener {
 
   /** The offsets of such input get committed, so a corrected application would not reread it. */
   #warnOfLoss(cause: string, message: string): void {
-    this.#warnOnce(cause, `${message}. To process the input again, use a new applicationId`)
+    this.#warnOnce(cause, `${message}. To process the input again, call reset() before start()`)
   }
 
   #warnOnce(cause: string, message: string): void {

@@ -1,6 +1,14 @@
 // Reads the records that show what an earlier run of an application has done.
+import { binaryString } from '../../../../protocol/records/binary.ts'
 import { Codecs } from '../../../../protocol/records/index.ts'
-import { type Client, consume, type ConsumedRecord } from '../../../client/index.ts'
+import {
+  type Client,
+  consume,
+  type ConsumedRecord,
+  LATEST,
+  listOffsets,
+  type TopicPartition,
+} from '../../../client/index.ts'
 import { partitionOfKey } from '../../../client/partitioner.ts'
 import { describeKey } from '../failure-policy.ts'
 
@@ -9,6 +17,8 @@ import { describeKey } from '../failure-policy.ts'
  * many processed offsets of each partition are read, if the topic still has them.
  */
 const CHECKED_RECORDS = 10_000
+/** A store that has had this many entries at once counts as not empty. */
+const MAX_TRACKED_KEYS = 1_000_000
 
 /** Returns the first committed record that matches. `from` has the offsets to start at. */
 export async function findRecord(
@@ -21,6 +31,35 @@ export async function findRecord(
   for await (const records of consume(client, topic, options))
     for (const record of records) if (matches(record)) return record
   return undefined
+}
+
+/** Returns true if a partition has a record with this key. It looks at the latest records first. */
+export async function hasKey(
+  client: Client,
+  { topic, partition }: TopicPartition,
+  key: Uint8Array,
+): Promise<boolean> {
+  const end = (await listOffsets(client, topic, [partition], LATEST)).get(partition) ?? 0
+  const matches = (record: ConsumedRecord) =>
+    record.key !== null && Buffer.compare(record.key, key) === 0
+  for (const start of new Set([Math.max(0, end - CHECKED_RECORDS), 0]))
+    if (await findRecord(client, topic, matches, new Map([[partition, start]]))) return true
+  return false
+}
+
+/** Returns true if a changelog exists, and has a key whose last record is not a tombstone. */
+export async function hasEntries(client: Client, changelog: string): Promise<boolean> {
+  const { partitions } = (await client.metadata([changelog])).topics[0]!
+  for (const { partitionIndex } of partitions) {
+    const keys = new Set<string>()
+    const apply = ({ key, value }: ConsumedRecord): boolean => {
+      if (key !== null) keys[value === null ? 'delete' : 'add'](binaryString(key))
+      return keys.size >= MAX_TRACKED_KEYS
+    }
+    await findRecord(client, changelog, apply, new Map([[partitionIndex, 0]]))
+    if (keys.size > 0) return true
+  }
+  return false
 }
 
 /**

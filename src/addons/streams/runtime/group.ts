@@ -13,8 +13,10 @@ import {
 } from '../../../client/index.ts'
 import { leaveGroup } from '../../../client/group-member.ts'
 import { LEAVING } from '../../../client/member-epochs.ts'
+import type { StoreBuilder } from '../state/state-store.ts'
 import type { Topology } from '../topology.ts'
 import { type LocalState, taskAssignor } from './assignor.ts'
+import { ADDITIONAL_RETENTION_MS } from './changelog-cleanup.ts'
 import type { Names, Plan } from './plan.ts'
 import type { Planner } from './planner.ts'
 import type { Replicas } from './replicas.ts'
@@ -87,9 +89,12 @@ export function groupOf(options: GroupOptions, instance: Instance): Group {
 }
 
 function toStreamsTopology({ topology, names }: Instance, plan: Plan): StreamsTopology {
-  const internal = (name: string, hasCount: boolean) => {
+  const internal = (name: string, hasCount: boolean, more: Record<string, string> = {}) => {
     const { partitions, configs } = plan.internalTopics.find((topic) => topic.name === name)!
-    const topicConfigs = Object.entries(configs).map(([key, value]) => ({ key, value }))
+    const topicConfigs = Object.entries({ ...configs, ...more }).map(([key, value]) => ({
+      key,
+      value,
+    }))
     return { name, partitions: hasCount ? partitions : 0, replicationFactor: 0, topicConfigs }
   }
   const isOwn = (topic: unknown): topic is string => topology.repartitionTopics.has(topic as string)
@@ -109,13 +114,25 @@ function toStreamsTopology({ topology, names }: Instance, plan: Plan): StreamsTo
       subtopologyId: `${id}`,
       sourceTopics: given,
       sourceTopicRegex: [],
-      stateChangelogTopics: stores.map(({ name }) => internal(names.changelog(name), false)),
+      stateChangelogTopics: stores.map((store) =>
+        internal(names.changelog(store.name), false, declaredRetention(store)),
+      ),
       repartitionSinkTopics: [...new Set(written)].map((topic) => names.topic(topic)),
       repartitionSourceTopics: own.map((topic) => internal(names.topic(topic), true)),
       copartitionGroups,
     }
   })
   return { epoch: 0, subtopologies }
+}
+
+/**
+ * Groups have stored their topology with these settings, and reject one that differs. They have no
+ * effect, because an instance creates its changelogs before it joins.
+ */
+function declaredRetention({ retentionMs }: StoreBuilder): Record<string, string> {
+  if (retentionMs === null) return {}
+  const keptMs = retentionMs + ADDITIONAL_RETENTION_MS
+  return { 'cleanup.policy': 'compact,delete', 'retention.ms': String(keptMs) }
 }
 
 /**

@@ -5,14 +5,13 @@ import type { Binary } from '../../../../protocol/records/binary.ts'
 import type { RecordBuffer } from '../../../client/index.ts'
 import { invalid, kindOf } from '../arguments.ts'
 import type { Headers } from '../record.ts'
-import { rawOf } from '../record-queue.ts'
 import { keyScratch, valueScratch } from '../scratch-bytes.ts'
 import type { ChangelogWriter } from '../state/state-store.ts'
 import type { OutgoingRecord } from '../task.ts'
+import { tooOldError } from './changelog-cleanup.ts'
 import { Origins, type OutputSource } from './origins.ts'
 import type { OutputRetention } from './output-retention.ts'
 import type { Names } from './plan.ts'
-import type { StateWarnings } from './state-warnings.ts'
 import type { TopicWatch } from './topic-watch.ts'
 
 export interface OutboxOptions {
@@ -26,7 +25,8 @@ export interface OutboxOptions {
   readonly createBuffer: (topic: string) => RecordBuffer
   /** Called before a store is changed for the first time since the last `take`. */
   readonly changing: (store: string) => void
-  readonly stateWarnings?: StateWarnings
+  /** Returns the lowest timestamp that a changelog's retention keeps. Default: no limit. */
+  readonly oldestKept?: (topic: string) => number
   /** Gets the timestamp of the first result of each topic in a batch. */
   readonly outputRetention?: OutputRetention
 }
@@ -176,7 +176,7 @@ class ChangelogBuffer implements ChangelogWriter {
   readonly #store: string
   /** Null if the store has not changed since the last `take`. */
   #target: Target | null = null
-  #checkedBefore = -Infinity
+  #oldestKept = -Infinity
 
   constructor(outbox: Outbox, store: string) {
     this.#outbox = outbox
@@ -190,18 +190,12 @@ class ChangelogBuffer implements ChangelogWriter {
   put(key: string, value: Binary | null, timestamp: number): void {
     const { partition } = this.#outbox.options
     const record = { partition, key, value, timestamp, headers: NO_HEADERS }
-    this.#outbox.addTo(this.#ensureTarget(), record, this.#outbox.changeTag())
+    const target = this.#ensureTarget()
+    if (timestamp < this.#oldestKept && value !== null)
+      throw tooOldError(target.buffer.topic, timestamp)
+    this.#outbox.addTo(target, record, this.#outbox.changeTag())
     this.last.key = key
     this.last.value = value
-    if (timestamp < this.#checkedBefore && value !== null) this.#checkOldTimestamp(timestamp)
-  }
-
-  #checkOldTimestamp(timestamp: number): void {
-    const { names, stateWarnings } = this.#outbox.options
-    const source = this.#outbox.task?.recordContext
-    const input = source?.input ? rawOf(names.topic(source.topic), source.input) : null
-    stateWarnings!.changed(this.#store, timestamp, input)
-    this.#checkedBefore = stateWarnings!.checkedBefore(this.#store)
   }
 
   /** Returns the buffered changes, or null if there are none. */
@@ -213,9 +207,9 @@ class ChangelogBuffer implements ChangelogWriter {
 
   #ensureTarget(): Target {
     if (this.#target !== null) return this.#target
-    const { names, changing, stateWarnings } = this.#outbox.options
+    const { names, changing, oldestKept } = this.#outbox.options
     changing(this.#store)
-    this.#checkedBefore = stateWarnings?.checkedBefore(this.#store) ?? -Infinity
+    this.#oldestKept = oldestKept?.(names.changelog(this.#store)) ?? -Infinity
     return (this.#target = this.#outbox.targetFor(names.changelog(this.#store)))
   }
 }

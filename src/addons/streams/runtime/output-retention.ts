@@ -3,9 +3,20 @@
 // Only the first result of each batch is checked.
 //
 // There is no warning without the DescribeConfigs permission.
+import type { Clock } from '../../../../base/clock.ts'
+import type { Warnings } from '../../../../base/warnings.ts'
+import type { Client } from '../../../client/index.ts'
+import { printedCommand } from '../../../client/printed-command.ts'
 import { timestampRetentionMs } from '../../../client/retention.ts'
 import { describeTime } from '../failure-policy.ts'
-import { remedyFor, type StateWarningsOptions } from './state-warnings.ts'
+import type { Names } from './plan.ts'
+
+interface OutputRetentionOptions {
+  readonly client: Client
+  readonly clock: Clock
+  readonly warnings: Warnings
+  readonly names: Names
+}
 
 /** Younger results cause no request for the configuration. */
 const MIN_AGE_MS = 3_600_000
@@ -13,12 +24,12 @@ const MIN_AGE_MS = 3_600_000
 const TIMEOUT_MS = 1500
 
 export class OutputRetention {
-  readonly #options: StateWarningsOptions
+  readonly #options: OutputRetentionOptions
   readonly #retentionsMs = new Map<string, number>()
   /** An old timestamp of each topic that was written since the last `check`. */
   readonly #unchecked = new Map<string, number>()
 
-  constructor(options: StateWarningsOptions) {
+  constructor(options: OutputRetentionOptions) {
     this.#options = options
   }
 
@@ -42,11 +53,13 @@ export class OutputRetention {
       const isExpired = timestamp < clock.now() - retentionMs
       this.#retentionsMs.set(topic, isExpired ? Infinity : retentionMs)
       if (!isExpired) continue
+      const words = ['topics', 'alter', topic, '--config', 'retention.ms=-1']
       warnings.raise(
         `expired output ${topic}`,
         `Retention can delete the results in ${topic} at its next check: one has the timestamp ` +
           `${describeTime(timestamp)}, which is older than the topic's retention.ms (${retentionMs}). ` +
-          `To keep them, ${remedyFor(this.#options.client, topic)}`,
+          'To keep them, raise retention.ms above the age of the events, for example with: ' +
+          printedCommand(client.target, ...words),
       )
     }
   }

@@ -1,7 +1,11 @@
 // Writes the output of tasks and commits their input offsets. With at-least-once processing, the
 // records are written before the offsets, so a crash in between repeats records. With exactly-once
-// processing, both are in one transaction. The transactional ID is derived from the task ID, so the
-// task's next owner ends any transaction left open.
+// processing, both are in one transaction.
+//
+// An instance has one transactional producer, as in Kafka Streams (KIP-447). Its transactional ID
+// is that of the instance's first task. An instance fences the IDs of all its tasks, so the next
+// owners of a crashed instance's tasks end its transaction without waiting for the timeout.
+import { asError } from '../../../../base/built-in-types.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import {
   type Consumer,
@@ -14,6 +18,7 @@ import {
   TransactionalProducer,
 } from '../../../client/index.ts'
 import { withoutLayout } from './commit-metadata.ts'
+import { explainNoTransactions, fence, transactionalIdOf } from './transactions.ts'
 
 type Offsets = readonly TopicPartitionOffset[]
 
@@ -33,14 +38,17 @@ interface Delivery {
 }
 
 export interface OutputWriter {
+  /**
+   * Prepares to deliver for these task IDs, and ends the transactions of their earlier owners. It
+   * must be called after each rebalance and each failed delivery.
+   */
+  open(tasks: readonly string[]): Promise<void>
   /** Returns an empty buffer for the records of a later delivery. */
   createBuffer(topic: string): RecordBuffer
   deliver(delivery: Delivery): Promise<void>
   /** Closes the writer. With exactly-once delivery, a delivery in progress rejects. */
   close(): Promise<void>
 }
-
-export type OpenOutputWriter = (task: string) => Promise<OutputWriter>
 
 /** Omits the layout from the commits once a lower offset.metadata.max.bytes has rejected one. */
 class MetadataLimit {
@@ -58,9 +66,10 @@ class MetadataLimit {
 }
 
 /** Implements at-least-once delivery. All tasks share one producer. */
-export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutputWriter {
+export function atLeastOnce(producer: Producer, consumer: Consumer): OutputWriter {
   const limit = new MetadataLimit()
-  const writer: OutputWriter = {
+  return {
+    open: () => Promise.resolve(),
     createBuffer: (topic) => producer.createBuffer(topic),
     async deliver({ results, changes, deadLetters, offsets, wrote }) {
       // Write from downstream to upstream, so that a store does not forget a buffered record or an
@@ -76,38 +85,88 @@ export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutputW
     },
     close: () => Promise.resolve(),
   }
-  return () => Promise.resolve(writer)
 }
 
-/** Implements exactly-once delivery. Each task has its own transactional producer. */
-export function exactlyOnce(
-  options: ProducerOptions,
-  consumer: Consumer,
-  group: string,
-): OpenOutputWriter {
-  const limit = new MetadataLimit()
-  return async (task) => {
-    const transactionalId = `${group}-${task}`
-    const producer = await TransactionalProducer.open({ ...options, transactionalId })
-    const sendOffsets = (sent: Offsets) => producer.sendOffsets(group, sent, consumer.committer())
-    return {
-      createBuffer: (topic) => producer.createBuffer(topic),
-      async deliver({ results, changes, deadLetters, offsets, wrote }) {
-        try {
-          await sendAll(producer, results.concat(changes.flat()))
-          await sendAll(producer, await deadLetters())
-          if (offsets.length > 0) await limit.commit(offsets, sendOffsets)
-          await producer.commit()
-          wrote(1)
-        } catch (error) {
-          // Abort, because read_committed consumers are blocked until the transaction ends. If the
-          // cluster is unreachable or rejects the abort, the task's next producer ends it.
-          if (!isRetriableError(error)) await producer.abort().catch(() => undefined)
-          throw error
-        }
-      },
-      close: () => producer.close(),
+/** Implements exactly-once delivery. Deliveries that wait at the same time share a transaction. */
+export class TransactionalWriter implements OutputWriter {
+  readonly #options: ProducerOptions
+  readonly #consumer: Consumer
+  readonly #group: string
+  readonly #limit = new MetadataLimit()
+  #producer: TransactionalProducer | null = null
+  /** The error of the producer's last transaction. All deliveries reject with it until `open`. */
+  #failure: Error | null = null
+  /** The next transaction, while deliveries can still join it. */
+  #next: { readonly deliveries: Delivery[]; readonly committed: Promise<void> } | null = null
+  /** Resolves when all transactions so far have ended. */
+  #ended: Promise<unknown> = Promise.resolve()
+  #closes = 0
+
+  constructor(options: ProducerOptions, consumer: Consumer, group: string) {
+    this.#options = options
+    this.#consumer = consumer
+    this.#group = group
+  }
+
+  async open(tasks: readonly string[]): Promise<void> {
+    const [transactionalId, ...others] = tasks.map((task) => transactionalIdOf(this.#group, task))
+    const closes = this.#closes
+    await this.#producer?.close()
+    if (transactionalId === undefined) return
+    try {
+      await Promise.all(others.map((id) => fence(this.#options.client, id)))
+      this.#producer = await TransactionalProducer.open({ ...this.#options, transactionalId })
+    } catch (error) {
+      throw this.#producer === null ? explainNoTransactions(error) : error
     }
+    this.#failure = null
+    if (closes !== this.#closes) await this.#producer.close()
+  }
+
+  createBuffer(topic: string): RecordBuffer {
+    return this.#producer!.createBuffer(topic)
+  }
+
+  deliver(delivery: Delivery): Promise<void> {
+    if (this.#next === null) {
+      const deliveries: Delivery[] = []
+      const committed = this.#ended
+        .then(() => this.#options.client.yieldToEventLoop())
+        .then(() => {
+          this.#next = null
+          return this.#commit(this.#producer!, deliveries)
+        })
+      this.#next = { deliveries, committed }
+      this.#ended = committed.catch(() => undefined)
+    }
+    this.#next.deliveries.push(delivery)
+    return this.#next.committed
+  }
+
+  async #commit(producer: TransactionalProducer, deliveries: readonly Delivery[]): Promise<void> {
+    if (this.#failure !== null) throw this.#failure
+    const records = deliveries.flatMap(({ results, changes }) => results.concat(changes.flat()))
+    const offsets = deliveries.flatMap((delivery) => delivery.offsets)
+    const sendOffsets = (sent: Offsets) =>
+      producer.sendOffsets(this.#group, sent, this.#consumer.committer())
+    try {
+      await sendAll(producer, records)
+      for (const { deadLetters } of deliveries) await sendAll(producer, await deadLetters())
+      if (offsets.length > 0) await this.#limit.commit(offsets, sendOffsets)
+      await producer.commit()
+    } catch (error) {
+      this.#failure = asError(error)
+      // Abort, because read_committed consumers are blocked until the transaction ends. If the
+      // cluster is unreachable or rejects the abort, the next producer ends it.
+      if (!isRetriableError(error)) await producer.abort().catch(() => undefined)
+      throw error
+    }
+    for (const { wrote } of deliveries) wrote(1)
+  }
+
+  async close(): Promise<void> {
+    this.#closes++
+    await this.#producer?.close()
   }
 }
 

@@ -25,9 +25,8 @@ export interface Plan {
   readonly internalTopics: readonly InternalTopic[]
 }
 
-/** How much longer than its store a changelog keeps windows. */
-export const ADDITIONAL_RETENTION_MS = 86_400_000
 const CREATE_TIME = { 'message.timestamp.type': 'CreateTime' }
+const CHANGELOG_CONFIGS = { ...CREATE_TIME, 'cleanup.policy': 'compact' }
 const REPARTITION_CONFIGS = {
   ...CREATE_TIME,
   'cleanup.policy': 'delete',
@@ -122,7 +121,7 @@ export function planOf(
     }
     for (const store of part.stores) {
       const name = names.changelog(store.name)
-      const configs = changelogConfigs(store.retentionMs)
+      const configs = CHANGELOG_CONFIGS
       internalTopics.push({ name, partitions: Math.max(count, counts.get(name) ?? 0), configs })
     }
   }
@@ -153,12 +152,6 @@ interface Layout {
   readonly names: Names
   readonly parts: readonly SubTopology[]
   readonly topicsOf: TopicsOf
-}
-
-function changelogConfigs(retentionMs: number | null): Record<string, string> {
-  if (retentionMs === null) return { ...CREATE_TIME, 'cleanup.policy': 'compact' }
-  const kept = String(retentionMs + ADDITIONAL_RETENTION_MS)
-  return { ...CREATE_TIME, 'cleanup.policy': 'compact,delete', 'retention.ms': kept }
 }
 
 /**

@@ -4,26 +4,30 @@
 import { type Client, committedOffsets } from '../../../client/index.ts'
 import { isStreamsError, StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
-import { raiseRetention } from './changelog-retention.ts'
+import { keepOnlyCompaction } from './changelog-cleanup.ts'
 import { canPassStoreName, isGeneratedName } from '../describe.ts'
 import { describeMovedKey } from './evidence.ts'
 import { setMessage } from './failures.ts'
 import { type Names, type Plan, planOf } from './plan.ts'
-import { START_AGAIN } from './state-warnings.ts'
-import { countPartitions, createInternalTopics, RESTORE_COUNT } from './topics.ts'
+import {
+  countPartitions,
+  createInternalTopics,
+  findMissingTopics,
+  RESTORE_COUNT,
+  START_AGAIN,
+} from './topics.ts'
 
 export interface PlannerOptions {
   readonly client: Client
   readonly topology: Topology
   readonly names: Names
-  readonly warn: (message: string, error: unknown) => void
 }
 
 export class Planner {
   readonly #options: PlannerOptions
   #counts: ReadonlyMap<string, number>
   #plan: Plan
-  readonly #created = new Set<string>()
+  #missing: ReadonlySet<string> = new Set()
   readonly #retentionsMs = new Map<string, number>()
 
   private constructor(options: PlannerOptions, counts: ReadonlyMap<string, number>) {
@@ -34,28 +38,34 @@ export class Planner {
   }
 
   /**
-   * Computes the plan and creates the internal topics. Rejects with StreamsError, KafkaError or
+   * Computes the plan, and changes nothing on the cluster. Rejects with StreamsError, KafkaError or
    * PeerError.
    */
   static async open(options: PlannerOptions): Promise<Planner> {
     const { client, topology, names } = options
     const planner = new Planner(options, await countPartitions(client, topology, names))
-    const existing = await createInternalTopics(client, planner.#plan.internalTopics)
-    const longer = await raiseRetention(client, existing, options.warn)
-    for (const topic of planner.#plan.internalTopics) {
-      if (!existing.includes(topic)) planner.#created.add(topic.name)
-      const plannedMs = Number(topic.configs['retention.ms'] ?? -1)
-      if (plannedMs >= 0) planner.#retentionsMs.set(topic.name, longer.get(topic.name) ?? plannedMs)
-    }
+    planner.#missing = await findMissingTopics(client, planner.#plan.internalTopics)
     return planner
   }
 
-  /** Returns true for an internal topic that did not exist when this instance started. */
-  hasCreated(topic: string): boolean {
-    return this.#created.has(topic)
+  /** Creates the missing internal topics, and updates the configuration of the others. */
+  async prepareTopics(): Promise<void> {
+    const { client, topology, names } = this.#options
+    for (const { name, retentionMs } of topology.stores()) {
+      const topic = names.changelog(name)
+      if (retentionMs === null || this.isNew(topic)) continue
+      this.#retentionsMs.set(topic, await keepOnlyCompaction(client, topic, retentionMs))
+    }
+    const missing = this.#plan.internalTopics.filter(({ name }) => this.isNew(name))
+    await createInternalTopics(client, missing)
   }
 
-  /** Returns the retention.ms of an internal topic at startup, or Infinity if it has no limit. */
+  /** Returns true for an internal topic that did not exist when this instance started. */
+  isNew(topic: string): boolean {
+    return this.#missing.has(topic)
+  }
+
+  /** Returns the retention.ms that still applies to a changelog, or else Infinity. */
   retentionMs(topic: string): number {
     return this.#retentionsMs.get(topic) ?? Infinity
   }

@@ -73,8 +73,6 @@ export async function fetchTopicOffsets(
 export class Replica {
   /** The next changelog offset to read, by partition. Empty for new state. */
   readonly offsets: Map<number, number>
-  /** True if the state was created empty when its changelog had already lost its first records. */
-  isPartial = false
   readonly #marks: Map<number, LogMark>
   #wasEmptied = false
   readonly #entries: Entries
@@ -363,12 +361,10 @@ export class Replicas {
     for (const name of this.#openStores.keys()) this.#close(name)
   }
 
-  #load(name: string, { topicId, starts }: TopicOffsets): Replica {
+  #load(name: string, { topicId }: TopicOffsets): Replica {
     const { directory, clock } = this.#options
     const disk = this.#disk && new DiskEntries(this.#disk, directory!.pathOf(name))
     const replica = new Replica(disk, topicId, clock, () => this.#bufferedBytes())
-    replica.isPartial =
-      replica.offsets.size === 0 && [...starts.values()].some((start) => start > 0)
     this.#openStores.set(name, replica)
     return replica
   }

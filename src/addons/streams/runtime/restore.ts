@@ -36,14 +36,13 @@ export interface LocalStore {
 
 /**
  * Applies a changelog to a store, from the position of its local state to the end. Returns the end
- * offset, and the lowest timestamp of the applied records or Infinity.
+ * offset.
  */
 export async function restore(
   { client, codecs, prepare }: { client: Client; codecs: Codecs; prepare: Prepare },
   { topic, partition }: Changelog,
   kept: LocalStore,
-): Promise<{ end: number; oldestTimestamp: number }> {
-  let oldestTimestamp = Infinity
+): Promise<number> {
   const { store, replica } = kept
   await prepareExistingEntries(prepare, store, topic)
   let end = await endOf(client, { topic, partition })
@@ -53,13 +52,12 @@ export async function restore(
   for await (const records of consume(client, topic, options)) {
     await prepare(store.serdes, records, topic)
     if (records.length === 0) continue
-    for (const { timestamp } of records) oldestTimestamp = Math.min(oldestTimestamp, timestamp)
     const next = records.at(-1)!.offset + 1
     end = Math.max(end, next)
     await apply(kept, records, partition, next)
   }
   replica.advance(partition, Math.max(end, replica.offsets.get(partition) ?? 0))
-  return { end, oldestTimestamp }
+  return end
 }
 
 /**

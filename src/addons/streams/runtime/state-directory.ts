@@ -8,7 +8,7 @@ import type { DirectoryLock, FileSystem } from '../../../../storage/fs/fs.ts'
 import { join } from '../../../../storage/fs/path.ts'
 import { readFile, removeFile, writeFile } from '../../../../storage/fs/whole-file.ts'
 import { StreamsError } from '../errors.ts'
-import { CHECKPOINT } from '../state/disk/disk-entries.ts'
+import { CHECKPOINT, removeEntries } from '../state/disk/disk-entries.ts'
 
 /** The identity of an instance in its group. */
 export interface Membership {
@@ -78,6 +78,13 @@ export class StateDirectory {
 
   forgetKind(store: string): void {
     this.#wrapErrors(() => removeFile(this.fs, join(this.pathOf(store), KIND)))
+  }
+
+  removeStores(): void {
+    for (const store of this.#wrapErrors(() => this.stores())) {
+      this.forgetKind(store)
+      this.#wrapErrors(() => removeEntries(this.fs, this.pathOf(store)))
+    }
   }
 
   /**

@@ -25,11 +25,10 @@ import { TimeSlice } from './time-slice.ts'
 import { TimestampMerge } from './timestamp-merge.ts'
 import { callWait, type Wait, writeWait, writeWaitId } from './waits.ts'
 
-/** An open task with its output buffer and output writer. */
+/** An open task with its output buffer. */
 export interface OpenTask {
   readonly active: ActiveTask
   readonly outbox: Outbox
-  writer: OutputWriter
   readonly group: TaskGroup
   /**
    * False after a rebalance, until the task has verified that no other instance ran it in the
@@ -43,6 +42,7 @@ export interface TaskGroupOptions {
   readonly key: number | string
   readonly monitor: StallMonitor
   readonly rejections: RejectionOptions
+  readonly writer: OutputWriter
   readonly client: Client
   readonly consumer: Consumer
   readonly clock: Clock
@@ -55,7 +55,7 @@ export interface TaskGroupOptions {
   /** Called with each buffer of results, as soon as it is written and committed. */
   readonly wrote: (results: RecordBuffer) => void
   /** Called after a failed delivery, with the tasks whose state is now ahead of their output. */
-  readonly failed: (lost: readonly OpenTask[]) => Promise<void>
+  readonly failed: (lost: readonly OpenTask[]) => void
 }
 
 /**
@@ -76,10 +76,7 @@ export class TaskGroup {
   readonly output: SharedOutput
   readonly asyncQueues = new SharedQueues()
   readonly #options: TaskGroupOptions
-  /**
-   * In partition order. The first task's writer delivers for all of them. Instances open tasks in
-   * the same order, so a transaction that was left open is aborted before a task waits for it.
-   */
+  /** In partition order. */
   #tasks: readonly OpenTask[] = []
   /** True if offsets or queued records remain, after a failed commit or slow processing. */
   #isBehind = false
@@ -102,10 +99,6 @@ export class TaskGroup {
     return this.#tasks.length === 0
   }
 
-  get isReady(): boolean {
-    return !this.isEmpty && this.#tasks.every(({ isVerified }) => isVerified)
-  }
-
   add(task: OpenTask): void {
     const tasks = [...this.#tasks, task]
     this.#tasks = tasks.sort((one, other) => one.active.partition - other.active.partition)
@@ -114,11 +107,6 @@ export class TaskGroup {
 
   remove(task: OpenTask): void {
     this.#tasks = this.#tasks.filter((other) => other !== task)
-  }
-
-  /** The writer that delivers the output. Undefined while the first task is being opened. */
-  get writer(): OutputWriter | undefined {
-    return this.#tasks[0]?.writer
   }
 
   callWaits(): Wait[] {
@@ -241,15 +229,13 @@ export class TaskGroup {
 
   /** Writes the buffered output, and commits the offsets of the processed records. */
   async flush(): Promise<void> {
-    const { client, awaitTopic, failed, key, monitor } = this.#options
+    const { client, awaitTopic, failed, key, monitor, writer } = this.#options
     while (!this.#emitCached()) await client.yieldToEventLoop()
     const tasks = this.#openTasks()
-    const parts = tasks.map(({ active, outbox }, i) => {
+    const parts = tasks.map(({ active, outbox }) => {
       active.task.assertDrained()
-      // The next owner of a task fences only that task's producer. In the transaction of another
-      // task, the offsets have the same effect, because the group rejects those of a former member.
-      const evenIfUnchanged = outbox.bytes > 0 && (i > 0 || active.needsFirstCommit())
-      const offsets = active.offsetsToCommit({ evenIfUnchanged })
+      // Output always comes with offsets, so that the group can reject that of a former member.
+      const offsets = active.offsetsToCommit({ evenIfUnchanged: outbox.bytes > 0 })
       return { active, outbox, offsets, ...outbox.take() }
     })
     const results = parts.flatMap((part) => part.results)
@@ -260,7 +246,7 @@ export class TaskGroup {
     for (const buffer of results) rejections.watch(buffer, 'result')
     for (const buffer of changes.flat()) rejections.watch(buffer, 'changelog record')
     const deadLetters = async (): Promise<RecordBuffer[]> => {
-      const buffer = rejections.deadLetters((topic) => tasks[0]!.writer.createBuffer(topic))
+      const buffer = rejections.deadLetters((topic) => writer.createBuffer(topic))
       if (buffer === null) return []
       buffers.push(buffer)
       await awaitTopic(buffer.topic)
@@ -284,10 +270,10 @@ export class TaskGroup {
     monitor.begin(writeWait(key, buffers, tasks[0]!.active.topics))
     try {
       for (const { topic } of buffers) await awaitTopic(topic)
-      await tasks[0]!.writer.deliver({ results, changes, deadLetters, offsets, wrote })
+      await writer.deliver({ results, changes, deadLetters, offsets, wrote })
     } catch (error) {
       this.#isBehind = true
-      await failed(isWritten ? [] : tasks)
+      failed(isWritten ? [] : tasks)
       throw error
     }
     monitor.end(writeWaitId(key))

@@ -68,6 +68,6 @@ export class TopicWatch {
 function topicsDeletedError(topics: readonly string[]): StreamsError {
   const what = `these topics were deleted while the application was running: ${topics.join(', ')}`
   const hint =
-    'its state is now outdated. Restart it to continue from the data that remains on the cluster'
+    'its state is now outdated. Restart it. If a store has lost its state, start() says how to continue'
   return new StreamsError('MISSING_TOPIC', `${what}; ${hint}`)
 }

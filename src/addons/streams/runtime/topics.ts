@@ -9,7 +9,11 @@ import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
 import type { InternalTopic, Names } from './plan.ts'
 
-export const RESTORE_COUNT = 'restore that count with repartition(), or use a new applicationId'
+/** The old results would otherwise stay among the new ones. */
+export const START_AGAIN =
+  'stop all instances, call await streams.reset() once before start(), and change or recreate ' +
+  'the output topics'
+export const RESTORE_COUNT = `restore that count with repartition(). Or, to start again, ${START_AGAIN}`
 
 /**
  * Returns the partition count of each user topic that the topology reads. If the topology uses
@@ -75,23 +79,36 @@ export function subscriptionOf(
 }
 
 /**
- * Creates the missing topics and returns those that already existed. If an existing topic has a
- * different partition count than planned, rejects with StreamsError before creating any.
+ * Returns the names of the topics that do not exist. Rejects with StreamsError if an existing topic
+ * has a different partition count than planned.
  */
+export async function findMissingTopics(
+  client: Client,
+  topics: readonly InternalTopic[],
+): Promise<Set<string>> {
+  const missing = new Set<string>()
+  if (topics.length === 0) return missing
+  const { topics: listed } = await client.metadata(topics.map(({ name }) => name))
+  for (const topic of topics) {
+    const { errorCode, partitions } = listed.find(({ name }) => name === topic.name)!
+    if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) missing.add(topic.name)
+    else if (errorCode === errors.NONE) requireCount(topic, partitions.length)
+    else throw new KafkaError(errorCode, `topic ${topic.name}`)
+  }
+  return missing
+}
+
+function requireCount({ name, partitions }: InternalTopic, found: number): void {
+  if (found === partitions) return
+  const what = `${name} has ${found} partitions, but the topology needs ${partitions}`
+  throw new StreamsError('NOT_COPARTITIONED', `${what}; ${RESTORE_COUNT}`)
+}
+
 export async function createInternalTopics(
   client: Client,
   topics: readonly InternalTopic[],
-): Promise<InternalTopic[]> {
-  if (topics.length === 0) return []
-  const requireCount = ({ name, partitions }: InternalTopic, found: number): void => {
-    if (found === partitions) return
-    const what = `${name} has ${found} partitions, but the topology needs ${partitions}`
-    throw new StreamsError('NOT_COPARTITIONED', `${what}; ${RESTORE_COUNT}`)
-  }
-  const { topics: listed } = await client.metadata(topics.map(({ name }) => name))
-  const counts = new Map(listed.map(({ name, partitions }) => [name, partitions.length]))
-  const existing = topics.filter(({ name }) => (counts.get(name) ?? 0) > 0)
-  for (const topic of existing) requireCount(topic, counts.get(topic.name)!)
+): Promise<void> {
+  if (topics.length === 0) return
   const draft = topics.map(({ name, partitions, configs }) => ({
     name,
     numPartitions: partitions,
@@ -104,7 +121,6 @@ export async function createInternalTopics(
   // Another instance may have created a topic in the meantime.
   for (const topic of topics)
     requireCount(topic, (await client.topic(topic.name)).partitions.length)
-  return existing
 }
 
 /**

@@ -1,65 +1,95 @@
-// Warns if instances with different input topics share an application ID. The group leader assigns
-// the tasks of its own topology to all members, so some input is then processed by no instance.
-import type { Warnings } from '../../../../base/warnings.ts'
+// Keeps different jobs from sharing an application ID, where each would get a part of the input.
+//
+// Each member tells the group leader which topics it reads and writes. Only members that are alive
+// take part in a rebalance, so an instance that has crashed never keeps out its edited successor.
+// Members of releases up to 0.10.0 tell nothing, and are not rejected.
 import { errors } from '../../../../protocol/errors.ts'
 import { hasCode } from '../../../client/index.ts'
+import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
+import { checksumOf } from './commit-metadata.ts'
 import { setMessage } from './failures.ts'
 import type { Names } from './plan.ts'
 import { listOf } from './waits.ts'
 
-interface TopologyConflictsOptions {
-  readonly applicationId: string
-  readonly topology: Topology
-  readonly names: Names
-  readonly warnings: Warnings
+/** The job of a member, as it tells the group leader. */
+export interface Job {
+  /** The checksum of its input, output and repartition topics. */
+  readonly checksum: number
+  readonly description: string
+  /** True if a rebalance has admitted this member. */
+  readonly isAdmitted: boolean
 }
 
 export class TopologyConflicts {
-  readonly #options: TopologyConflictsOptions
+  readonly #topology: Topology
+  readonly #names: Names
+  #isAdmitted = false
 
-  constructor(options: TopologyConflictsOptions) {
-    this.#options = options
+  constructor(topology: Topology, names: Names) {
+    this.#topology = topology
+    this.#names = names
   }
 
-  /** Returns the distinct topics among `topics` that this instance's topology does not read. */
-  unread(topics: readonly string[]): string[] {
-    const { topology, names } = this.#options
-    const sources = topology.sources()
-    return [...new Set(topics)].filter((topic) => !sources.some((one) => names.isRead(one, topic)))
+  job(): Job {
+    const { nodes } = this.#topology.whole()
+    const sorted = (topics: string[]) => [...new Set(topics)].sort()
+    const inputs = sorted(
+      this.#topology
+        .sources()
+        .flatMap(({ topics, pattern }) => (pattern ? [...topics, String(pattern)] : topics)),
+    )
+    const outputs = sorted(
+      nodes.flatMap((node) =>
+        node.kind === 'sink' && typeof node.topic === 'string' ? node.topic : [],
+      ),
+    )
+    const list = (topics: string[]) => listOf(topics.map((topic) => this.#names.topic(topic)))
+    return {
+      checksum: checksumOf(JSON.stringify([inputs, outputs])),
+      description: `reads ${list(inputs)}${outputs.length > 0 ? ` and writes ${list(outputs)}` : ''}`,
+      isAdmitted: this.#isAdmitted,
+    }
   }
 
-  /** Takes the topics that a member subscribes to, but the group leader does not read. */
-  noteUnassigned(topics: readonly string[]): void {
-    const { warnings } = this.#options
-    const problem = `No instance processes ${listOf(topics)}, which the group leader does not read`
-    if (topics.length > 0) warnings.raise('unassigned topics', this.#explain(problem))
-    else warnings.resolve('unassigned topics', 'Resolved: the group assigns all input topics')
+  /** Called on the leader. Returns the job that keeps the group, which is one that already runs. */
+  choose(jobs: readonly Job[]): Job {
+    const own = this.job()
+    return [own, ...jobs].find(({ isAdmitted }) => isAdmitted) ?? own
   }
 
-  /** Takes the topics of the partitions that were assigned to this instance. */
-  noteAssigned(topics: readonly string[]): void {
-    const { warnings } = this.#options
-    const unread = this.unread(topics)
-    const problem =
-      `This instance was assigned partitions of ${listOf(unread)}, which its topology does not ` +
-      'read, so their records are not processed'
-    if (unread.length > 0) warnings.raise('foreign topics', this.#explain(problem))
-    else warnings.resolve('foreign topics', 'Resolved: this instance reads all assigned partitions')
+  /** Throws the error for an instance that the leader has rejected in favor of another job. */
+  reject(other: string): never {
+    throw new StreamsError(
+      'APPLICATION_ID_IN_USE',
+      this.#explain(`This instance ${this.job().description}, but a running instance ${other}`),
+    )
+  }
+
+  /**
+   * Accepts an assignment. A leader of an earlier release shows another job only by the topics that
+   * it has `assigned` to this instance, or has left `unassigned`.
+   */
+  admit(assigned: readonly string[], unassigned: readonly string[]): void {
+    if (this.#isAdmitted) return
+    const sources = this.#topology.sources()
+    const isRead = (topic: string) => sources.some((one) => this.#names.isRead(one, topic))
+    const foreign = assigned.filter((topic) => !isRead(topic))
+    if (foreign.length > 0) this.reject(`reads ${listOf(foreign)}`)
+    if (unassigned.some(isRead)) this.reject(`does not read ${listOf(unassigned.filter(isRead))}`)
+    this.#isAdmitted = true
   }
 
   /** Adds the remedy to the error with which the streams protocol rejects a second topology. */
   addHint(error: unknown): void {
     if (!hasCode(error, errors.INVALID_REQUEST) || !/topology updates/i.test(error.message)) return
-    const { topology, names } = this.#options
-    const topics = listOf(topology.whole().topics.map((topic) => names.topic(topic)))
-    setMessage(error, this.#explain(`${error.message}. This instance reads ${topics}`))
+    setMessage(error, this.#explain(`${error.message}. This instance ${this.job().description}`))
   }
 
   #explain(problem: string): string {
     return (
-      `${problem}. Different topologies share the applicationId '${this.#options.applicationId}'. ` +
-      'Unless one is replacing the other in an upgrade, give each its own applicationId'
+      `${problem}. Different topologies cannot share the applicationId '${this.#names.applicationId}'. ` +
+      'Give each its own applicationId. If one replaces the other, stop all old instances first'
     )
   }
 }

@@ -28,21 +28,20 @@ import { type Dependencies, dependenciesOf } from './dependencies.ts'
 import type { DropWarnings } from './drop-warnings.ts'
 import { needsAssignment } from './failures.ts'
 import { layoutOf } from './last-run/layout.ts'
-import { requireNoOpenTransaction } from './open-transactions.ts'
 import { Outbox } from './outbox.ts'
 import { OutputRetention } from './output-retention.ts'
-import type { OpenOutputWriter } from './output-writers.ts'
+import type { OutputWriter } from './output-writers.ts'
 import { allTopicsOf, type Names, type PlannedTask } from './plan.ts'
-import { JoinPartitions } from './join-partitions.ts'
+import { KeyPartitions } from './key-partitions.ts'
 import type { Planner } from './planner.ts'
 import type { Prepare } from './preparation.ts'
 import { fetchTopicOffsets, type Replica, type Replicas } from './replicas.ts'
 import type { StallMonitor } from './stall-monitor.ts'
 import type { Standbys } from './standbys.ts'
-import { StateWarnings } from './state-warnings.ts'
 import { FLUSH_BYTES, type OpenTask, TaskGroup } from './task-group.ts'
 import type { TopicWatch } from './topic-watch.ts'
 import { purge, requireOutputTopic } from './topics.ts'
+import { requireNoOpenTransaction } from './transactions.ts'
 import { requestWait, restoreWait, type Wait, writeWaitId } from './waits.ts'
 
 export interface WorkerOptions {
@@ -59,7 +58,7 @@ export interface WorkerOptions {
   /** The memory for the record caches of all tasks. Undefined if the cache is off. */
   readonly cache: CacheBudget | undefined
   readonly isExactlyOnce: boolean
-  readonly openWriter: OpenOutputWriter
+  readonly writer: OutputWriter
   readonly prepare: Prepare
   readonly replicas: Replicas
   readonly standbys: Standbys
@@ -86,7 +85,7 @@ export class Worker {
   readonly #tasks = new Map<string, OpenTask>()
   /** By sub-topology ID if its tasks run together, and otherwise by task ID. */
   readonly #groups = new Map<number | string, TaskGroup>()
-  readonly #joinPartitions: JoinPartitions
+  readonly #keyPartitions: KeyPartitions
   readonly #outputRetention: OutputRetention
   readonly #layouts = new Map<string, Layout>()
   readonly #dependencies: readonly Dependencies[]
@@ -105,7 +104,7 @@ export class Worker {
 
   constructor(options: WorkerOptions) {
     this.#options = options
-    this.#joinPartitions = new JoinPartitions(options)
+    this.#keyPartitions = new KeyPartitions(options)
     this.#outputRetention = new OutputRetention(options)
     this.#dependencies = dependenciesOf(options.topology)
     this.#purgedAt = options.clock.monotonic()
@@ -138,22 +137,24 @@ export class Worker {
    * consumer to their positions. Returns false if it skipped any because the group is rebalancing.
    */
   async open(): Promise<boolean> {
-    const { consumer, drops, monitor, planner, watch } = this.#options
+    const { consumer, drops, monitor, planner, watch, writer } = this.#options
     if (!consumer.isSettled()) return false
     if (this.#isOpen()) return true
     monitor.begin(restoreWait(allTopicsOf(planner.plan())))
     await watch.check()
     this.#assigned ??= await this.#takeAssignment()
-    for (const planned of this.#assigned) {
+    const assigned = this.#assigned
+    // During a rebalance a task may already have a new owner, which this would fence.
+    if (!consumer.isSettled()) return false
+    await writer.open(assigned.map(({ id }) => id))
+    for (const planned of assigned) {
       const known = this.#tasks.get(planned.id)
       if (known?.isVerified === true) continue
-      // During a rebalance the task may already have a new owner, and opening it here would fence
-      // that owner.
       if (!consumer.isSettled()) return false
+      if (this.#options.isExactlyOnce) await requireNoOpenTransaction(this.#options, planned)
       // A task's input topics can change when a topic gets more partitions or a new topic matches a
       // pattern.
       const fits = known?.active.topics.join() === planned.topics.join()
-      if (fits && this.#sharesTransactions(planned)) await this.#fence(known, planned)
       const task = fits && (await known.active.isCurrent()) ? known : await this.#open(planned)
       const { partition, positions } = task.active
       for (const [topic, { next, topicId }] of positions) {
@@ -161,26 +162,12 @@ export class Worker {
         consumer.seek({ topic, partition }, next)
       }
       task.isVerified = true
-      if (!task.group.isReady) continue
-      task.group.throttle()
-      await task.group.flush()
     }
+    const groups = this.#readyGroups()
+    for (const group of groups) group.throttle()
+    const flushes = await Promise.allSettled(groups.map((group) => group.flush()))
+    for (const flush of flushes) if (flush.status === 'rejected') throw flush.reason
     return true
-  }
-
-  #sharesTransactions({ part }: PlannedTask): boolean {
-    return this.#options.isExactlyOnce && this.#dependencies[part.id]!.hasReaders
-  }
-
-  /**
-   * Fences any instance that has owned the task since it was opened here. The task would not notice
-   * that its own producer is fenced, because it may commit through that of another task.
-   */
-  async #fence(task: OpenTask, planned: PlannedTask): Promise<void> {
-    await task.writer.close()
-    task.writer = await this.#options.openWriter(planned.id)
-    if (task.outbox.isClosed) await task.writer.close()
-    await requireNoOpenTransaction(this.#options, planned)
   }
 
   #isOpen(): boolean {
@@ -208,7 +195,7 @@ export class Worker {
       return topics.length === task.topics.length ? [task] : []
     })
     for (const id of this.#tasks.keys()) {
-      if (!assigned.some((task) => task.id === id)) await this.#dropTask(id)
+      if (!assigned.some((task) => task.id === id)) this.#dropTask(id)
     }
     const keys = new Set(assigned.map((task) => this.#groupKey(task)))
     for (const key of this.#assignedKeys)
@@ -300,7 +287,7 @@ export class Worker {
       }
       if ((await monitor.during(wait, persist(verify))).includes(false)) return false
     }
-    this.#joinPartitions.check(polled)
+    await this.#keyPartitions.check(polled)
     for (const fetched of polled) {
       const task = this.#taskOf(fetched)
       await task?.active.prepare(fetched)
@@ -326,10 +313,11 @@ export class Worker {
 
   /** Closes all tasks. Deliveries in progress reject. */
   async close(): Promise<void> {
-    await Promise.all(this.owned().map((id) => this.#dropTask(id)))
+    for (const id of this.owned()) this.#dropTask(id)
+    await this.#options.writer.close()
   }
 
-  async #dropTask(id: string): Promise<void> {
+  #dropTask(id: string): void {
     const task = this.#tasks.get(id)
     this.#tasks.delete(id)
     if (task === undefined) return
@@ -337,7 +325,6 @@ export class Worker {
     for (const [key, group] of this.#groups) if (group.isEmpty) this.#groups.delete(key)
     task.outbox.close()
     task.active.task.close()
-    await task.writer.close()
   }
 
   /**
@@ -353,13 +340,9 @@ export class Worker {
   }
 
   async #open(planned: PlannedTask): Promise<OpenTask> {
-    await this.#dropTask(planned.id)
-    const { names, client } = this.#options
-    // Open the output first, so that with exactly-once processing the previous owner is fenced
-    // before the state is restored.
-    const writer = await this.#options.openWriter(planned.id)
+    this.#dropTask(planned.id)
+    const { names, client, planner, writer } = this.#options
     const groupKey = this.#groupKey(planned)
-    const stateWarnings = new StateWarnings(this.#options, planned.partition)
     const group = this.#groups.get(groupKey) ?? this.#newGroup(planned)
     const replicas = new Map<string, Replica>()
     const outbox = new Outbox({
@@ -368,14 +351,13 @@ export class Worker {
       partition: planned.partition,
       stores: this.#options.topology.storesDownstreamFirst(planned.part),
       shared: group.output,
-      createBuffer: (topic) => (group.writer ?? writer).createBuffer(topic),
+      createBuffer: (topic) => writer.createBuffer(topic),
       changing: (store) => replicas.get(store)?.change(),
-      stateWarnings,
+      oldestKept: (topic) => client.clock.now() - planner.retentionMs(topic),
       outputRetention: this.#outputRetention,
     })
     let active: ActiveTask
     try {
-      if (this.#sharesTransactions(planned)) await requireNoOpenTransaction(this.#options, planned)
       for (const builder of planned.part.stores) {
         const { name } = builder
         const extent = await fetchTopicOffsets(client, names.changelog(name), planned.partition)
@@ -393,15 +375,14 @@ export class Worker {
         stores,
         layout: getOrCreate(this.#layouts, topic, () => layoutOf(this.#options, topic)),
       })
-      const parts = { planned, task, replicas, stateWarnings, describeInput }
+      const parts = { planned, task, replicas, describeInput }
       active = new ActiveTask({ ...this.#options, ...parts })
       await active.open()
     } catch (error) {
       outbox.close()
-      await writer.close()
       throw error
     }
-    const opened = { active, outbox, writer, group, isVerified: false }
+    const opened = { active, outbox, group, isVerified: false }
     this.#tasks.set(planned.id, opened)
     this.#groups.set(groupKey, group)
     group.add(opened)
@@ -415,6 +396,7 @@ export class Worker {
       key: this.#groupKey(planned),
       monitor,
       rejections: this.#options,
+      writer: this.#options.writer,
       client,
       consumer,
       clock,
@@ -422,10 +404,10 @@ export class Worker {
       groupCount: () => this.#groups.size,
       awaitTopic: (topic) => this.#awaitTarget(topic),
       wrote: (results) => this.#notifyReaders(results),
-      failed: async (lost) => {
+      failed: (lost) => {
         this.#knownOutputTopics.clear()
         // Their next flush would commit offsets past results that were never written.
-        await Promise.all(lost.map(({ active }) => this.#dropTask(active.id)))
+        for (const { active } of lost) this.#dropTask(active.id)
       },
     })
   }

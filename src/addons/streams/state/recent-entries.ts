@@ -3,8 +3,11 @@
 // here. An on-disk store keeps only the latest ones here, because most records use only those, and
 // the older ones in TimedEntries. An entry that expires before the next save never reaches the
 // disk.
+//
+// An expired entry is hidden at once, but stays until `removeExpired` hands it to the store, which
+// writes its tombstone. A restore therefore keeps the expired entries that have no tombstone yet.
 import { SortedList } from './sorted-list.ts'
-import { detachString, type Stored } from './state-store.ts'
+import { detachString, type Expiry, type Stored } from './state-store.ts'
 import type { TimedEntries, TimedEntry, TimedKey } from './timed-entries.ts'
 
 interface RecentEntry extends TimedEntry {
@@ -31,8 +34,13 @@ const RECENT_BYTES = 4 * 1024 * 1024
  * in steps.
  */
 const SWEEP_ENTRIES = 256
+/**
+ * Changelogs of releases up to 0.10.0 have no tombstones for expired entries. After this many
+ * records without one, a restore into memory discards expired entries, which then get none.
+ */
+const MAX_RECORDS_WITHOUT_TOMBSTONE = 250_000
 
-export class RecentEntries {
+export class RecentEntries implements Expiry {
   /**
    * The sequence number of the latest entry in a window store with `retainDuplicates`. Sequence
    * numbers distinguish entries with the same key and time.
@@ -45,6 +53,10 @@ export class RecentEntries {
   /** Entries from this time on are in memory. Earlier ones are only in `#olderEntries`. */
   #inMemorySince: number
   #newest: number
+  /** The highest time of an entry that the changelog has. An operator may log a change later. */
+  #newestLogged: number
+  #removedBefore = -Infinity
+  #restoredWithoutTombstone = 0
   #serial = 0
   #bytes = 0
   #unsavedBytes = 0
@@ -53,6 +65,7 @@ export class RecentEntries {
     this.#retentionMs = retentionMs
     this.#olderEntries = older
     this.#newest = older?.newest ?? -Infinity
+    this.#newestLogged = this.#newest
     this.#inMemorySince = this.#newest + 1
     this.lastTie = older?.lastTie ?? 0
   }
@@ -67,6 +80,14 @@ export class RecentEntries {
     return this.#newest - this.#retentionMs
   }
 
+  get removedBefore(): number {
+    return Math.max(this.#removedBefore, this.expiredBefore)
+  }
+
+  noteRemoved(time: number): void {
+    this.#removedBefore = Math.max(this.#removedBefore, time)
+  }
+
   get(key: TimedKey): Stored | null {
     if (key.time < this.expiredBefore) return null
     return key.time < this.#inMemorySince
@@ -76,7 +97,6 @@ export class RecentEntries {
 
   /** Sets an entry, or deletes it if `stored` is null. Times and tie-breakers are integers. */
   set(key: TimedKey, stored: Stored | null): void {
-    if (key.time < this.expiredBefore) return
     if (stored !== null && key.time > this.#newest) this.#newest = key.time
     if (key.time < this.#inMemorySince) return this.#olderEntries!.set(key, stored)
     const siblings = this.#byId.get(key.id)
@@ -92,7 +112,32 @@ export class RecentEntries {
       if (known.state === 'saved') known.state = 'changed'
       this.#count(known, 1)
     }
-    this.#removeBefore(this.expiredBefore, SWEEP_ENTRIES)
+  }
+
+  /** Like `set`, for a record of the changelog. */
+  restore(key: TimedKey, stored: Stored | null): void {
+    this.set(key, stored)
+    if (stored !== null) this.noteLogged(key.time)
+    if (stored === null && key.time < this.expiredBefore) this.#restoredWithoutTombstone = 0
+    const isOverdue = ++this.#restoredWithoutTombstone > MAX_RECORDS_WITHOUT_TOMBSTONE
+    if (isOverdue && this.#olderEntries === null) this.removeExpired(() => undefined)
+  }
+
+  noteLogged(time: number): void {
+    if (time > this.#newestLogged) this.#newestLogged = time
+  }
+
+  /** Removes some entries that logged ones have expired, and calls `removed` with each key. */
+  removeExpired(removed: (key: TimedKey) => void): void {
+    const expiredBefore = Math.min(this.#newest, this.#newestLogged) - this.#retentionMs
+    for (let left = SWEEP_ENTRIES; left > 0; left--) {
+      const first = this.#byTime.first()
+      if (first === undefined || first.time >= expiredBefore)
+        return this.#olderEntries?.removeBefore(expiredBefore, removed)
+      this.#remove(first)
+      if (first.state !== 'new') this.#olderEntries!.set(first, null)
+      removed(first)
+    }
   }
 
   /** Returns the entries of a key between two times, both inclusive, earliest first. */
@@ -145,7 +190,6 @@ export class RecentEntries {
    */
   writeBack(): void {
     const older = this.#olderEntries!
-    this.#removeBefore(this.expiredBefore, Infinity)
     older.advanceTo(this.#newest)
     if (older.lastTie !== this.lastTie) older.lastTie = this.lastTie
     const all: RecentEntry[] = []
@@ -158,7 +202,7 @@ export class RecentEntries {
     this.#unsavedBytes = 0
     while (this.#bytes > RECENT_BYTES) {
       this.#inMemorySince = this.#byTime.first()!.time + 1
-      this.#removeBefore(this.#inMemorySince, Infinity)
+      this.#evictBefore(this.#inMemorySince)
     }
   }
 
@@ -226,9 +270,9 @@ export class RecentEntries {
     this.#count(entry, -1)
   }
 
-  /** Removes up to `limit` entries before `time` from memory. */
-  #removeBefore(time: number, limit: number): void {
-    for (let left = limit; left > 0; left--) {
+  /** Removes the entries before `time` from memory. */
+  #evictBefore(time: number): void {
+    for (;;) {
       const first = this.#byTime.first()
       if (first === undefined || first.time >= time) return
       this.#remove(first)

@@ -9,6 +9,7 @@ import type { RecentEntries } from './recent-entries.ts'
 import {
   type ChangelogWriter,
   changelogOf,
+  type Expiry,
   markResumable,
   type Serialized,
   type StateStore,
@@ -54,9 +55,9 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
     this.#sessions = (context.entries?.(name) ?? new MemoryEntries()).timed(retentionMs)
   }
 
-  /** Internal: sessions that end before this time have expired. */
-  get expiredBefore(): number {
-    return this.#sessions.expiredBefore
+  /** Internal: its times are the ends of sessions. */
+  get expiry(): Expiry {
+    return this.#sessions
   }
 
   reader<KR, VR>(serdes: StoreSerdes<KR, VR>): ReadOnlySessionStore<KR, VR> {
@@ -107,11 +108,15 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
     this.apply(id, window, stored)
   }
 
-  /** Writes a change only to the changelog. */
+  /** Writes a change only to the changelog, after the tombstones of expired sessions. */
   log(id: string, { start, end }: Window, stored: Stored | null): void {
     if (this.#changelog.isClosed) return
-    const logged = id + int64String(end) + int64String(start)
-    this.#changelog.put(logged, stored?.value ?? null, this.#context.timestamp())
+    const timestamp = this.#context.timestamp()
+    this.#sessions.removeExpired((old) =>
+      this.#changelog.put(changelogKey(old.id, old.time, old.tie), null, timestamp),
+    )
+    this.#changelog.put(changelogKey(id, end, start), stored?.value ?? null, timestamp)
+    if (stored !== null) this.#sessions.noteLogged(end)
   }
 
   /** Writes a change only to the entries. */
@@ -122,7 +127,7 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
   restore(key: Uint8Array, value: Uint8Array | null): void {
     const [withEnd, start] = splitTime(key)
     const [id, end] = splitTime(withEnd)
-    this.#sessions.set({ id: binaryString(id), time: end, tie: start }, storedOf(value, end))
+    this.#sessions.restore({ id: binaryString(id), time: end, tie: start }, storedOf(value, end))
   }
 
   *serialized(): IterableIterator<Serialized> {
@@ -130,6 +135,10 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
       yield { key: bytesOf(id), value: bytesOf(stored.value) }
     }
   }
+}
+
+function changelogKey(id: string, end: number, start: number): string {
+  return id + int64String(end) + int64String(start)
 }
 
 /** Declares a session store for your own processors. */

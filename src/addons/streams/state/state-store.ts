@@ -28,6 +28,17 @@ export interface StateStore {
    * that the entries use.
    */
   serialized?(): Iterable<Serialized>
+  /** Internal: set for window and session stores. */
+  readonly expiry?: Expiry
+}
+
+/** Remembers across restarts which entries of a store have expired, even if its retention grows. */
+export interface Expiry {
+  /** Entries before this time have expired. */
+  readonly expiredBefore: number
+  /** Entries before this time may have been removed, in this run or an earlier one. */
+  readonly removedBefore: number
+  noteRemoved(time: number): void
 }
 
 export interface Serialized {
@@ -73,8 +84,8 @@ export function changelogOf(context: StoreContext, store: string): ChangelogWrit
 export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly name: string
   /**
-   * The store's retention in milliseconds. Its changelog keeps records for one day longer. If null,
-   * a changelog record is kept until its key is deleted.
+   * The retention of a window or session store in milliseconds, and otherwise null. A changelog
+   * record is kept until the store deletes its key.
    */
   readonly retentionMs: number | null
   /** Internal: describes an operator's windows. Commits store this text, so it must not change. */

@@ -36,6 +36,8 @@ export class TimedEntries {
   #newest: number
   /** The time index has no entries before this key. */
   #sweptUpTo = BY_TIME
+  /** The time up to which the last sweep was to remove entries. */
+  #sweptTime = -Infinity
   /** The next sweep is due when the oldest retained time passes this value. */
   #sweepAt = -Infinity
 
@@ -64,20 +66,22 @@ export class TimedEntries {
   }
 
   set(key: TimedKey, stored: Stored | null): void {
-    if (key.time < this.#oldest()) return
-    if (stored !== null) this.advanceTo(key.time)
+    if (stored !== null) this.#noteTime(key.time)
     const { size } = this.#entries
     this.#entries.set(keyIndexKey(key), stored)
     if (this.#entries.size !== size) this.#entries.set(timeIndexKey(key), stored && MARK)
-    if (this.#oldest() > this.#sweepAt) this.#sweep()
   }
 
   /** A faster alternative to `set` for a key that is known to have no entry. */
   add(key: TimedKey, stored: Stored): void {
-    this.advanceTo(key.time)
+    this.#noteTime(key.time)
     this.#entries.add(keyIndexKey(key), stored)
     this.#entries.add(timeIndexKey(key), MARK)
-    if (this.#oldest() > this.#sweepAt) this.#sweep()
+  }
+
+  #noteTime(time: number): void {
+    this.advanceTo(time)
+    if (time < this.#sweptTime) this.#sweptUpTo = BY_TIME
   }
 
   /** Raises the newest time, which lets older entries expire. */
@@ -130,15 +134,19 @@ export class TimedEntries {
     return [timeKey(Math.ceil(Math.max(from, this.#oldest()))), timeKey(Math.floor(to) + 1)]
   }
 
-  #sweep(): void {
-    const oldest = this.#oldest()
+  /** Removes some entries before `oldest`, if a sweep is due, and calls `removed` for each. */
+  removeBefore(oldest: number, removed: (key: TimedKey) => void): void {
+    if (oldest <= this.#sweepAt) return
+    this.#sweptTime = oldest
     let left = SWEEP_ENTRIES
     for (const [text] of this.#entries.range(
       this.#sweptUpTo,
       BY_TIME + timeKey(Math.ceil(oldest)),
     )) {
-      this.#entries.set(keyIndexKey(parseTimeIndexKey(text)), null)
+      const key = parseTimeIndexKey(text)
+      this.#entries.set(keyIndexKey(key), null)
       this.#entries.set(text, null)
+      removed(key)
       this.#sweptUpTo = text
       if (--left === 0) return
     }

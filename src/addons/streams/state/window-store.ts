@@ -9,6 +9,7 @@ import type { RecentEntries } from './recent-entries.ts'
 import {
   type ChangelogWriter,
   changelogOf,
+  type Expiry,
   markResumable,
   type Serialized,
   type StateStore,
@@ -20,7 +21,7 @@ import {
   type StoreSerdes,
   type ValueAndTimestamp,
 } from './state-store.ts'
-import type { TimedEntry } from './timed-entries.ts'
+import type { TimedEntry, TimedKey } from './timed-entries.ts'
 
 /** Read access to a window store, from KafkaStreams.getWindowStore(). */
 export interface ReadOnlyWindowStore<K, V> {
@@ -79,9 +80,9 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
     this.#windows = entries.timed(options.retentionMs)
   }
 
-  /** Internal: windows that start before this time have expired. */
-  get expiredBefore(): number {
-    return this.#windows.expiredBefore
+  /** Internal: its times are the starts of windows. */
+  get expiry(): Expiry {
+    return this.#windows
   }
 
   reader<KR, VR>(serdes: StoreSerdes<KR, VR>): ReadOnlyWindowStore<KR, VR> {
@@ -150,7 +151,7 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
     const { retainDuplicates = false } = this.#options
     if (this.#changelog.isClosed || (retainDuplicates && stored === null)) return
     const tie = retainDuplicates ? (this.#windows.lastTie + 1) >>> 0 : 0
-    this.#changelog.put(changelogKey(id, start, tie), stored?.value ?? null, timestamp)
+    this.#put({ id, time: start, tie }, stored, timestamp)
     if (retainDuplicates) this.#windows.lastTie = tie
     this.#windows.set({ id, time: start, tie }, stored)
   }
@@ -158,7 +159,18 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
   /** Writes a change only to the changelog, in a store without duplicates. */
   log(id: string, start: number, stored: Stored | null, timestamp: number): void {
     if (this.#changelog.isClosed) return
-    this.#changelog.put(changelogKey(id, start, 0), stored?.value ?? null, timestamp)
+    this.#put({ id, time: start, tie: 0 }, stored, timestamp)
+  }
+
+  /**
+   * Logs the tombstones of windows that earlier changes have expired, and then this change. In that
+   * order, a changelog that a crash has cut short shows why a window is gone, and its last record
+   * has the latest sequence number.
+   */
+  #put(key: TimedKey, stored: Stored | null, timestamp: number): void {
+    this.#windows.removeExpired((old) => this.#changelog.put(changelogKey(old), null, timestamp))
+    this.#changelog.put(changelogKey(key), stored?.value ?? null, timestamp)
+    if (stored !== null) this.#windows.noteLogged(key.time)
   }
 
   /** Writes a change only to the entries, in a store without duplicates. */
@@ -171,9 +183,9 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
     let tie = 0
     if (this.#options.retainDuplicates === true) {
       tie = int32In(binaryString(key, key.length - SEQUENCE_BYTES), 0) >>> 0
-      this.#windows.lastTie = tie
+      if (value !== null) this.#windows.lastTie = tie
     }
-    this.#windows.set({ id: binaryString(id), time, tie }, storedOf(value, timestamp))
+    this.#windows.restore({ id: binaryString(id), time, tie }, storedOf(value, timestamp))
   }
 
   *serialized(): IterableIterator<Serialized> {
@@ -183,7 +195,7 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
   }
 }
 
-function changelogKey(id: string, start: number, sequence: number): string {
+function changelogKey({ id, time: start, tie: sequence }: TimedKey): string {
   return id + int64String(start) + int32String(sequence)
 }
 

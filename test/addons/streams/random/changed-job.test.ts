@@ -1,6 +1,6 @@
-// Runs a job, makes one or two random changes, and runs it again. Either the results equal the
-// model, or a warning names a change. Its remedy then gives the right results, without another
-// warning. A harmless edit prints nothing, and neither does an export that is loaded as a seed.
+// Runs a job, makes up to two random changes, and runs it again. Runs have one or two instances,
+// old or future event times, and crashes. Either the results equal the model, or the job is
+// rejected for a change that the model finds harmful. Its remedy then gives the right results.
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
 import { silentLogger } from '../../../../base/logger.ts'
@@ -23,12 +23,11 @@ import { partitionOfKey } from '../../../../src/client/partitioner.ts'
 import { newTopic } from '../../../support/requests.ts'
 import { seedsOf } from '../../../support/seeds.ts'
 import { exportFiles, load } from '../../seed/harness.ts'
-import { GUARANTEES } from '../stage.ts'
-import { type VirtualStage, virtualStage } from '../virtual-stage.ts'
+import { crashAtWrite, DAY_MS, HOUR_MS, type VirtualStage, virtualStage } from '../virtual-stage.ts'
 import { define, EDITS, type Event, type Job, jobOf, modelOf, newKey, pick } from './changed-job.ts'
 
 const KEYS = Array.from({ length: 8 }, (_, i) => `key-${i}`)
-const RENAMED = /no state in|has missed records|unread records? of|seems to use|is gone/
+const RENAMED = /has no state|has missed records|unread record|seems to use|is gone/
 const SWAP = 'swap the sides of a join'
 const RELOAD = 'reload a recreated source'
 const SKIP = 'skip a backlog'
@@ -47,9 +46,12 @@ const CHANGES: Record<string, RegExp> = {
   [SKIP]: /was reset to/,
 }
 
+/** The grace period in the histories of an unchanged job, whose input is in timestamp order. */
+const ORDERED_GRACE_MS = HOUR_MS
+
 const RESETS = ['reset the input', 'reset all topics', 'delete the group', SKIP]
 
-test.each(seedsOf(1, 128, 16))('a changed job is right or warns, with seed %i', (seed) => {
+test.each(seedsOf(1, 128, 16))('a changed job is right or rejected, with seed %i', (seed) => {
   const random = seededRandom(seed)
   const changes = [Object.keys(CHANGES)[seed % Object.keys(CHANGES).length]!]
   if (!changes[0]!.startsWith('add partitions') && randomBelow(random, 2) === 0)
@@ -57,11 +59,15 @@ test.each(seedsOf(1, 128, 16))('a changed job is right or warns, with seed %i', 
   return playHistory(random, changes)
 })
 
+test.each(seedsOf(1, 48, 6))('an unchanged job is right, with seed %i', (seed) =>
+  playHistory(seededRandom(seed), [], { graceMs: ORDERED_GRACE_MS }),
+)
+
 test.each(seedsOf(1, 32, 4))('a job on its exported seed is silent, with seed %i', (seed) =>
   playHistory(seededRandom(seed), [], { isSeeded: true }),
 )
 
-test.each(seedsOf(1, 32, 4))('a reset after seeding is reported, with seed %i', (seed) =>
+test.each(seedsOf(1, 32, 4))('a reset after seeding is rejected, with seed %i', (seed) =>
   playHistory(seededRandom(seed), [RESETS[seed % RESETS.length]!], { isSeeded: true }),
 )
 
@@ -69,7 +75,7 @@ test.each(seedsOf(1, 32, 4))('a reset after seeding is reported, with seed %i', 
 async function replaceWithSeed({ admin, pass, remove, now }: VirtualStage) {
   const all = (await pass(admin.metadata(null))).topics
   const topics = all.filter(({ isInternal }) => !isInternal).map(({ name }) => name!)
-  const options = { topics, maxRecords: 1000, registry: undefined }
+  const options = { topics, maxRecords: 1000, registry: undefined, isRaw: true }
   const exporting = exportFiles(admin, { ...options, warn() {}, exported() {} })
   // The export ends by loading a module, which takes real time and would outlast `pass`.
   await pass(admin.sleep(2000))
@@ -84,9 +90,13 @@ async function replaceWithSeed({ admin, pass, remove, now }: VirtualStage) {
   await pass(applySeed(admin, seed, how))
 }
 
-async function playHistory(random: Random, changes: string[], { isSeeded = false } = {}) {
+async function playHistory(
+  random: Random,
+  changes: string[],
+  { isSeeded = false, graceMs = HOUR_MS } = {},
+) {
   const isEdit = changes.every((change) => change in EDITS)
-  let job = jobOf(random)
+  let job: Job = { ...jobOf(random), graceMs }
   if (changes.includes(SWAP)) for (const branch of job.branches) branch.side = 'left'
   let partitions = 2 + randomBelow(random, 2)
   const stage = await virtualStage({
@@ -97,10 +107,15 @@ async function playHistory(random: Random, changes: string[], { isSeeded = false
     out1: 1,
   })
   const { admin, cluster, messages, pass } = stage
-  const options = { applicationId: 'app', processingGuarantee: pick(random, GUARANTEES) }
+  const isDefault = randomBelow(random, 5) > 0
+  const options = isDefault ? {} : ({ processingGuarantee: 'at_least_once' } as const)
   const events: Event[] = []
   const seen: [Event, Job][] = []
-  const firstTime = stage.now() - 60_000
+  const firstTime = stage.now() - pick(random, [60_000, 3 * DAY_MS])
+  const isRecent = stage.now() - firstTime < HOUR_MS
+  const futureId = isRecent ? pick(random, [-1, randomBelow(random, 40)]) : -1
+  const timeOf = (id: number) =>
+    id === futureId ? stage.now() + HOUR_MS / 2 : firstTime + 300 * id
   const write = (topic: string, records, count: number) =>
     pass(
       produce(
@@ -115,22 +130,44 @@ async function playHistory(random: Random, changes: string[], { isSeeded = false
   const send = () => {
     const more = Array.from({ length: 24 }, (_, i) => {
       const id = events.length + i
-      return { id, key: pick(random, KEYS), timestamp: firstTime + 300 * id }
+      return { id, key: pick(random, KEYS), timestamp: timeOf(id) }
     })
     events.push(...more)
     return write('in', more, partitions)
   }
   /** With `isBusy`, closes the job during its first batch, so that repartition topics have lag. */
-  const run = async ({ isBusy = false, during = async () => {} } = {}) => {
+  const run = async ({ isBusy = false, during = null as (() => Promise<void>) | null } = {}) => {
     const version = job
+    const seenNow = new Set<number>()
     const see = (id: number) => {
-      seen.push([events[id]!, version])
-      if (isBusy) queueMicrotask(() => void streams.close())
+      // The results of a record that a crash repeats were aborted.
+      if (!seenNow.has(id)) seen.push([events[id]!, version])
+      seenNow.add(id)
+      if (isBusy) queueMicrotask(() => void instances[0]!.streams.close())
     }
-    const streams = stage.start((builder) => define(builder, version, see), options)
-    await cluster.until(() => streams.state !== 'REBALANCING', 60_000)
-    await cluster.pass(1500)
-    await during()
+    // The stall monitor reports the wait for a crashed instance.
+    const warn = (message: string) =>
+      /^(Waiting|Resolved|Closing)/.test(message) || messages.push(message)
+    const start = () =>
+      stage.startMortal((builder) => define(builder, version, see), {
+        ...options,
+        sessionTimeoutMs: 6000,
+        warn,
+      })
+    const isPlain = isBusy || during !== null
+    const instances = Array.from({ length: isPlain ? 1 : pick(random, [1, 2]) }, start)
+    const mayCrash = isDefault && !isPlain && randomBelow(random, 2) === 0
+    const stop = crashAtWrite(mayCrash ? 1 + randomBelow(random, 10) : 0, () => {
+      instances[0]!.crash()
+      instances[0] = start()
+    })
+    const isSettled = () => instances.every(({ streams }) => streams.state !== 'REBALANCING')
+    do {
+      await cluster.until(isSettled, 60_000)
+      await cluster.pass(2500)
+    } while (!isSettled())
+    stop()
+    await during?.()
     await stage.close()
   }
   const namesOf = (one: Job) => define(new StreamsBuilder(), one, String)
@@ -219,49 +256,71 @@ async function playHistory(random: Random, changes: string[], { isSeeded = false
   const keepsState = namesOf(job).some(({ all }) => all.some((name) => oldNames.includes(name)))
   if (!keepsState && [RELOAD, 'delete the group'].includes(changes[0]!)) await forgetResults()
   await send()
+  const before = await stage.snapshot()
   await run()
+  if (stage.failures.at(-1)?.message.startsWith('Cannot start'))
+    assert.deepEqual(await stage.snapshot(), before, 'a rejected start changes nothing')
 
+  const isRepeating = ['reset all topics', 'delete the group'].includes(changes[0]!)
   const isRight = async () => {
     for (const branch of job.branches) {
       const records = (await stage.records(`out${branch.id}`)).slice(skipped[branch.id])
       const rows = records.map(({ key, value }): [string, string] => [`${key}`, `${value}`])
       const found = Array.from(branch.isCount ? new Map(rows) : rows, (row) => row.join('='))
-      if (found.sort().join() !== modelOf(branch, seen).join()) return false
+      // A job without state repeats the records of a repartition topic whose offsets were reset.
+      const listOf = (all: string[]) => (isRepeating ? [...new Set(all)] : all).join()
+      if (listOf(found.sort()) !== listOf(modelOf(branch, seen))) return false
     }
     return events.slice(-24).every((event) => seen.some(([one]) => one === event))
   }
   const about = () =>
     `${changes.join(' and ')}: ${JSON.stringify({ first, job, messages }, null, 1)}`
-  const windowsOf = ({ branches }: Job) =>
-    branches.map((one) => `${one.id} ${one.windowMs} ${one.side}`).sort()
-  const shapeOf = (one: Job) => JSON.stringify([namesOf(one), windowsOf(one)])
-  if (isEdit && shapeOf(job) === shapeOf(first))
-    assert.equal(messages.length, 0, `warned about a harmless edit, ${about()}`)
+  if (messages.length > 0) assert.ok(isHarmful(), `rejected a harmless change, ${about()}`)
 
   // A remedy that keeps the state may rename something else, and is then followed by another one.
-  let words = new RegExp(changes.map((change) => CHANGES[change]!.source).join('|'))
-  for (; !(await isRight()); words = RENAMED) {
+  let words = new RegExp(changes.map((change) => CHANGES[change]!.source).join('|') || '^\\b$')
+  for (let remedies = 0, isReset = false; !(await isRight()); remedies++) {
     assert.match(messages.join('\n'), words, `wrong in silence, ${about()}`)
-    assert.equal(options.applicationId, 'app', `wrong after starting again, ${about()}`)
-    const printed = messages.splice(0)
-    const pinned = /add repartition\(\{ partitions: (\d+)/.exec(printed.at(-1)!)?.[1]
-    const name = /pass \{ name: '(.+)' \}/.exec(printed[0]!)?.[1]
+    assert.ok(!isReset, `wrong after starting again, ${about()}`)
+    const printed = messages.splice(0).at(-1)!
+    const pinned = /add repartition\(\{ partitions: (\d+)/.exec(printed)?.[1]
+    const name = /pass \{ name: '(.+?)' \}/.exec(printed)?.[1]
+    const [, store, as] = /Store (\S+) has no state.*pass \{ as: '(.+?)' \}/.exec(printed) ?? []
     const names = namesOf(job)
     job = structuredClone(job)
+    const renamed = job.branches.find(({ id }) => store !== undefined && names[id]!.count === store)
     if (pinned !== undefined && job.pinned === undefined) {
       job.pinned = Number(pinned)
       for (const branch of job.branches) branch.storeName = names[branch.id]!.count
-    } else if (name !== undefined && printed.length === 1 && ownerOf(name)) {
+    } else if (renamed && remedies < 3 && !names.some(({ all }) => all.includes(as!))) {
+      renamed.storeName = as
+    } else if (name !== undefined && remedies < 3 && ownerOf(name)) {
       ownerOf(name)!.repartitionName = name
     } else {
-      assert.match(printed.join('\n'), /use a new applicationId/i)
-      options.applicationId = 'new'
-      if (/add repartition\(\) after|with a repartition after/.test(printed.join()))
-        job.pinned ??= partitions
+      assert.match(printed, /streams\.reset\(\)/)
+      if (/add repartition\(\) after|separates keys/.test(printed)) job.pinned ??= partitions
+      await stage.reset((builder) => define(builder, job, String))
+      isReset = true
       await forgetResults()
     }
     await run()
+    words = new RegExp(`${words.source}|${RENAMED.source}`)
     if (await isRight()) assert.equal(messages.length, 0, `warned after the remedy, ${about()}`)
+  }
+
+  /** Returns true if a store would lose, misread or recount its state, or records would be lost. */
+  function isHarmful(): boolean {
+    if (changes[0]!.startsWith('add partitions')) return true
+    const [oldNames, newNames] = [namesOf(first), namesOf(job)]
+    return job.branches.some((branch) => {
+      const old = first.branches.find(({ id }) => id === branch.id)!
+      const [before, now] = [oldNames[branch.id]!, newNames[branch.id]!]
+      if (!isEdit && (branch.isCount || branch.side)) return true
+      if (branch.side !== old.side) return true
+      if (branch.isCount && (before.count !== now.count || branch.windowMs !== old.windowMs))
+        return true
+      return isBusy && before.all.join() !== now.all.join()
+    })
   }
 
   /** Returns the branch that wrote a repartition topic in the first run, if it still has one. */

@@ -29,6 +29,8 @@ export interface Job {
   branches: Branch[]
   /** The partition count of a repartition right after the source. */
   pinned?: number
+  /** The grace period of the counts. Default: one hour. */
+  graceMs?: number
 }
 
 export const pick = <T>(random: Random, items: readonly T[]): T =>
@@ -73,7 +75,11 @@ export const EDITS: Record<string, (branch: Branch, random: Random, job: Job) =>
 }
 
 /** Builds the job, and returns the internal names of each branch. `see` gets each input's ID. */
-export function define(builder, { branches, pinned }: Job, see: (id: number) => void) {
+export function define(
+  builder,
+  { branches, pinned, graceMs = HOUR_MS }: Job,
+  see: (id: number) => void,
+) {
   const topology = builder.build()
   const stores = () => topology.stores().map(({ name }) => name)
   const all = () => [...stores(), ...topology.repartitionTopics.keys()]
@@ -107,7 +113,7 @@ export function define(builder, { branches, pinned }: Job, see: (id: number) => 
     let count
     if (branch.isCount) {
       const grouped = stream.groupByKey({ name: route === 'groupBy' ? name : undefined })
-      const windows = windowMs && TimeWindows.ofSizeAndGrace(windowMs, HOUR_MS)
+      const windows = windowMs && TimeWindows.ofSizeAndGrace(windowMs, graceMs)
       let table = (windows ? grouped.windowedBy(windows) : grouped).count({ as })
       count = stores().at(-1)
       const buffer = suppress === 'named' ? { name: `buffer${id}` } : {}

@@ -57,7 +57,7 @@ export const MISTAKES: Record<string, (scene: Scene) => Promise<Mistake>> = {
   async deletedInternalTopic({ stage, pick, internal, mayLose }) {
     const topic = pick(internal)
     await stage.remove(topic)
-    const message = having(topic, 'deleted')
+    const message = having(`${topic}|Store latest`, 'deleted')
     if (topic.endsWith('repartition')) mayLose(message)
     return { message }
   },

@@ -9,7 +9,7 @@ import { NETWORK } from '../../../../src/addons/streams/options.ts'
 import { NodeNetwork } from '../../../../src/simulation/simulated-network.ts'
 import { seedsOf } from '../../../support/seeds.ts'
 import { GUARANTEES, text } from '../stage.ts'
-import { timed, virtualStage } from '../virtual-stage.ts'
+import { acceptanceIn, timed, virtualStage } from '../virtual-stage.ts'
 import { having, MISTAKES, OUTPUTS, type Scene, SOURCES } from './mistakes.ts'
 
 const ACLS = [
@@ -69,6 +69,8 @@ async function setUp(seed: number) {
     stage.start((builder) => define(builder.stream(SOURCES, timed)).to('out', text), {
       ...options,
       ...network,
+      // An operator who restarts after a rejection follows its advice.
+      ...(stage.messages.at(-1)?.includes('acceptChanges') && acceptanceIn(stage.messages.at(-1)!)),
     })
   return { stage, pick, remote, create, internal, mistakes, options, start, shape }
 }

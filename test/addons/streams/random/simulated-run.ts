@@ -78,7 +78,7 @@ export async function simulate(
       sending.push({ topic: buffer.topic, records: [...buffer.records()], done })
       queueMicrotask(write)
     }
-    const writer = await atLeastOnce({ sendAll } as never, { commit() {} } as never)('')
+    const writer = atLeastOnce({ sendAll } as never, { commit() {} } as never)
     await writer
       .deliver({
         ...output,

@@ -1,16 +1,23 @@
 // Compares what the last run of an application left on the cluster with what its topology needs
-// now, and warns once about each difference that can change a result. It changes nothing.
+// now, and rejects a run whose results would be wrong. It changes nothing, so the next attempt
+// finds the same. A task that opens commits the new topology, which ends an accepted change.
 import { committedOffsetsAndMetadata } from '../../../../client/index.ts'
+import { StreamsError } from '../../errors.ts'
 import { inputsOf } from '../plan.ts'
-import type { Comparison } from './comparison.ts'
+import { START_AGAIN } from '../topics.ts'
+import type { Change, Comparison } from './comparison.ts'
 import { layoutOf } from './layout.ts'
 import { compareOffsets } from './offsets.ts'
 import { compareRepartitionTopics } from './repartitions.ts'
 import { compareStores } from './stores.ts'
 
-/** Must run before the instance commits. Rejects with KafkaError, PeerError or ClientError. */
+/**
+ * Rejects with the StreamsError CHANGED unless all changes are `accepted`, and with KafkaError,
+ * PeerError or ClientError.
+ */
 export async function compareWithLastRun(
   options: Omit<Comparison, 'committed' | 'layouts'>,
+  accepted: readonly string[],
 ): Promise<void> {
   const { client, names, planner } = options
   const committed = await committedOffsetsAndMetadata(client, names.applicationId)
@@ -18,7 +25,30 @@ export async function compareWithLastRun(
     inputsOf(planner.plan()).map((topic) => [topic, layoutOf(options, topic)]),
   )
   const comparison = { ...options, committed, layouts }
-  await compareStores(comparison)
-  await compareRepartitionTopics(comparison)
-  await compareOffsets(comparison)
+  const changes = [
+    ...(await compareStores(comparison)),
+    ...(await compareRepartitionTopics(comparison)),
+    ...(await compareOffsets(comparison)),
+  ]
+  if (changes.every(({ acceptance }) => acceptance && accepted.includes(acceptance.name))) return
+  throw new StreamsError('CHANGED', describe(names.applicationId, changes, accepted))
+}
+
+function describe(id: string, changes: readonly Change[], accepted: readonly string[]): string {
+  const open = changes.filter(
+    ({ acceptance }) => !acceptance || !accepted.includes(acceptance.name),
+  )
+  const items = open.map(({ problem, remedy, acceptance }) => {
+    const ways = [remedy, acceptance && `accept that ${acceptance.effect}`].filter(Boolean)
+    return `- ${problem}. To keep the state, ${ways.join(', or ')}.`
+  })
+  const names = new Set(changes.flatMap(({ acceptance }) => acceptance?.name ?? []))
+  const list = Array.from(names, (name) => `'${name}'`).join(', ')
+  const isAcceptable = open.some(({ acceptance }) => acceptance !== undefined)
+  return [
+    `Cannot start ${id}, because its results would be wrong:`,
+    ...items,
+    ...(isAcceptable ? [`To accept, pass the option acceptChanges: [${list}].`] : []),
+    `To start again with empty stores, ${START_AGAIN}.`,
+  ].join('\n')
 }

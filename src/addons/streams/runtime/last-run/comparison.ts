@@ -1,18 +1,15 @@
 // The two sides of the comparison: what the last run committed, and what the topology needs now.
-import type { Warnings } from '../../../../../base/warnings.ts'
 import type { Client, OffsetAndMetadata } from '../../../../client/index.ts'
 import type { Topology } from '../../topology.ts'
 import { type CommitMetadata, type Layout, parseMetadata } from '../commit-metadata.ts'
 import type { Names } from '../plan.ts'
 import type { Planner } from '../planner.ts'
-import { START_AGAIN } from '../state-warnings.ts'
 
 export interface Comparison {
   readonly client: Client
   readonly topology: Topology
   readonly names: Names
   readonly planner: Planner
-  readonly warnings: Warnings
   /** The offsets of the application's group, by topic and partition. */
   readonly committed: ReadonlyMap<string, ReadonlyMap<number, OffsetAndMetadata>>
   /** The layout of each input topic in this topology. */
@@ -31,7 +28,11 @@ export function commitsOf({ committed }: Comparison, topic: string): Commit[] {
     .map(([partition, { offset, metadata }]) => ({ partition, offset, ...parseMetadata(metadata) }))
 }
 
-/** Warns once for each `cause`. `remedy` continues the advice to start again. */
-export function warn({ warnings }: Comparison, cause: string, problem: string, remedy = ''): void {
-  warnings.raise(cause, `${problem}. To process the input again, ${START_AGAIN}${remedy}`)
+/** A difference from the last run that would make results wrong. */
+export interface Change {
+  readonly problem: string
+  /** How to keep the state with right results. It continues "To keep the state,". */
+  readonly remedy?: string
+  /** Set if the option acceptChanges can let the application run with this change. */
+  readonly acceptance?: { readonly name: string; readonly effect: string }
 }

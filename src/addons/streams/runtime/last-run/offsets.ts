@@ -1,123 +1,170 @@
-// Warns about offsets that were reset or deleted under stores and repartition topics with data. The
-// evidence is a commit without a job's metadata, or state without a commit.
+// Finds offsets that were reset or deleted while stores have kept their state. The evidence is a
+// commit without a job's metadata, as 0.3.0 also wrote it, or state without a commit. Deleting a
+// topic deletes its offsets too.
 //
-// The instance that starts first reports this, unless the topic only fills a table. Other changes
-// are then not detected. The same evidence is left by a crash before the first commit, by 0.3.0,
-// which committed as a tool does, and by 0.6.0 if only a punctuator had changed a store.
-// Offsets that were deleted for only some partitions, or only some sources of a store, are not
-// reported. For a store in or after a custom processor, which may punctuate, every input of its
-// task counts as a source. A reset of some partitions is reported if they have unread records.
-// A source topic that was recreated while the job was stopped shows only as stores without offsets.
-import { findGroup } from '../../../../client/admin.ts'
+// A task commits each input that feeds a store before it writes state. Up to 0.10.0, an idle input
+// had no offsets, so state counts as evidence only if nothing else can have written it. Offsets
+// that were deleted for only some partitions of a topic are not detected.
+import { errors } from '../../../../../protocol/errors.ts'
+import { Coordinator, findGroup } from '../../../../client/admin.ts'
+import { fetchStableOffsets } from '../../../../client/group-offsets.ts'
+import { hasCode, LATEST, topicOffsets } from '../../../../client/index.ts'
+import { checksumOf, parseMetadata } from '../commit-metadata.ts'
 import { findRecord } from '../evidence.ts'
 import { listOf } from '../waits.ts'
-import { commitsOf, type Comparison, warn } from './comparison.ts'
+import { type Change, commitsOf, type Comparison } from './comparison.ts'
 
-const TABLE_NODE = /^(KTABLE-SOURCE|KSTREAM-TOTABLE)-/
+const TABLE_SOURCE = /^(KTABLE-SOURCE|KSTREAM-TOTABLE)-/
+const TABLE_OPERATOR = /^KTABLE-/
 
-/** Warns about the first affected input only. */
-export async function compareOffsets(comparison: Comparison): Promise<void> {
+interface MovedOffsets {
+  readonly cause: string
+  /** The stores that would count a record again. */
+  readonly stores: readonly string[]
+}
+
+export async function compareOffsets(comparison: Comparison): Promise<Change[]> {
+  const changes: Change[] = []
   for (const topic of comparison.layouts.keys()) {
-    const problem = comparison.committed.has(topic)
-      ? await describeReset(comparison, topic)
-      : await describeMissingOffsets(comparison, topic)
-    if (problem === undefined) continue
-    const effect =
-      'Any repeated record counts again, or is too late for its window, and any skipped record is missing'
-    return warn(comparison, 'offsets', `${problem}. ${effect}`)
+    const moved = comparison.committed.has(topic)
+      ? await findReset(comparison, topic)
+      : await findMissingOffsets(comparison, topic)
+    if (moved === null) continue
+    const name = await nameOf(comparison, topic, moved.stores)
+    // Another instance may have committed since the offsets were fetched.
+    if (await hasNewCommit(comparison, topic)) continue
+    const kept = comparison.names.isOwn(topic)
+      ? `this topic and ${listOf(moved.stores)} keep their data`
+      : `these stores keep their state: ${listOf(moved.stores)}`
+    changes.push({
+      problem: `${moved.cause}, but ${kept}`,
+      acceptance: { name, effect: 'repeated records count again, and skipped ones are missing' },
+    })
+  }
+  return changes
+}
+
+/**
+ * The name depends on the offsets and on the state, so that an option that stays in the code does
+ * not accept a later reset.
+ */
+async function nameOf(
+  { client, names, planner, committed }: Comparison,
+  topic: string,
+  stores: readonly string[],
+): Promise<string> {
+  const changelogs = stores
+    .map((store) => names.changelog(store))
+    .filter((one) => !planner.isNew(one))
+  const found = await Promise.all(changelogs.map((changelog) => client.topic(changelog)))
+  const ends = await topicOffsets(client, found, LATEST)
+  const numbers = [
+    ...[...ends.values()].flatMap((partitions) => [...partitions.values()]),
+    ...Array.from(committed.get(topic)?.values() ?? [], ({ offset }) => offset),
+  ]
+  return `offsets:${topic}:${checksumOf(numbers.sort((a, b) => a - b).join()).toString(16)}`
+}
+
+async function hasNewCommit(comparison: Comparison, topic: string): Promise<boolean> {
+  const { client, names, committed } = comparison
+  const groupId = names.applicationId
+  const group = { groupId, coordinator: new Coordinator(client, 'group', groupId) }
+  const { partitions } = await client.topic(topic)
+  const wanted = new Map([[topic, partitions.map(({ partitionIndex }) => partitionIndex)]])
+  try {
+    const now = (await fetchStableOffsets(client, group, wanted)).get(topic) ?? []
+    return [...now].some(([partition, { offset, metadata }]) => {
+      const before = committed.get(topic)?.get(partition)
+      return before?.offset !== offset || before.metadata !== metadata
+    })
+  } catch (error) {
+    if (hasCode(error, errors.UNSTABLE_OFFSET_COMMIT)) return true
+    throw error
   }
 }
 
-async function describeReset(comparison: Comparison, topic: string): Promise<string | undefined> {
-  const { client, names, committed, layouts } = comparison
+async function findReset(comparison: Comparison, topic: string): Promise<MovedOffsets | null> {
+  const { client, committed, layouts } = comparison
   const offsets = committed.get(topic)!
   const resets = new Map<number, number>()
   for (const [partition, { offset, metadata }] of offsets) {
     if (!metadata) resets.set(partition, offset)
   }
-  if (resets.size === 0) return undefined
+  if (resets.size === 0) return null
 
-  const stores = layouts.get(topic)!.stores.map(({ name }) => name)
-  const kept = await storesThatCountAgain(comparison, stores)
-  const hasState = kept.length > 0
-  if (!hasState && !names.isOwn(topic)) return undefined
+  const fed = layouts.get(topic)!.stores.map(({ name }) => name)
+  const stores = await storesThatCountAgain(comparison, topic, fed)
+  if (stores.length === 0) return null
 
   const nextRecord = await findRecord(client, topic, undefined, resets)
-  if (nextRecord === undefined && !hasState) return undefined
-  // An idle partition keeps its reset offset, long after the job has committed the others.
-  if (nextRecord === undefined && resets.size < offsets.size) return undefined
+  const moved = nextRecord?.partition ?? [...resets].find(([, offset]) => offset > 0)?.[0]
+  // These partitions have never had a record.
+  if (moved === undefined) return null
   // A running instance may be of an early release, which commits no metadata.
-  if ((await groupActivity(comparison)) === 'running') return undefined
+  if (await isRunning(comparison)) return null
 
-  const partition = nextRecord?.partition ?? [...resets.keys()][0]!
-  return (
-    `The offset of ${topic}-${partition} was reset to ${resets.get(partition)} (or committed by ` +
-    `Samsa 0.3.0 or earlier), but ${keptText(kept)}`
-  )
+  const cause = `The offset of ${topic}-${moved} was reset to ${resets.get(moved)} (or committed by Samsa 0.3.0 or earlier)`
+  return { cause, stores }
 }
 
-async function describeMissingOffsets(
+async function findMissingOffsets(
   comparison: Comparison,
   topic: string,
-): Promise<string | undefined> {
+): Promise<MovedOffsets | null> {
   const { client, names, planner, committed, layouts } = comparison
-  if (planner.hasCreated(topic)) return undefined
+  if (planner.isNew(topic)) return null
+  const cause = `Group ${names.applicationId} has no offsets for ${topic} (they were deleted or have expired, or the topic was recreated)`
 
+  const fed = layouts.get(topic)!.stores.map(({ name }) => name)
+  const hasStarted = [...committed.values()]
+    .flatMap((partitions) => [...partitions.values()])
+    .some(({ metadata }) => parseMetadata(metadata).started?.includes(checksumOf(topic)))
   // A topic without offsets may only have been idle, while something else has filled a store.
-  const stores = layouts
-    .get(topic)!
-    .stores.map(({ name }) => name)
-    .filter((store) => !isFedByOtherInput(comparison, topic, store))
-    .filter((store) => !mayBePunctuated(comparison, topic, store))
-  const kept = await storesThatCountAgain(comparison, stores)
-  const hasState = kept.length > 0
-  // Without any offsets, the sources are read again, and write their records to this topic again.
-  const isRefilled = names.isOwn(topic) && committed.size === 0
-  if (!hasState && !isRefilled) return undefined
-
-  const firstRecord = await findRecord(client, topic)
-  if (firstRecord === undefined && !hasState) return undefined
-  const activity = await groupActivity(comparison)
-  // A running instance may be about to commit for the first time.
-  if (activity === 'running') return undefined
-  // A group that still exists was not deleted: the job has crashed before its first commit.
-  if (activity === 'stopped' && !hasState) return undefined
-
-  return (
-    `Group ${names.applicationId} has no offsets for ${topic} (they were deleted, have expired ` +
-    `or were never committed, or the topic is new or recreated), but ${keptText(kept)}`
+  const suspects = fed.filter(
+    (store) =>
+      hasStarted ||
+      !(isFedByOtherInput(comparison, topic, store) || mayBePunctuated(comparison, topic, store)),
   )
+  const stores = await storesThatCountAgain(comparison, topic, suspects)
+  if (stores.length > 0) return { cause, stores }
+
+  // Without any offsets, the sources are read again, and write their records to this topic again.
+  const counting = fed.filter((store) => countsAgain(comparison, topic, store))
+  if (!names.isOwn(topic) || committed.size > 0 || counting.length === 0) return null
+  // A group that still exists was not deleted: the job has crashed before its first commit.
+  if ((await findGroup(client, names.applicationId))?.groupState) return null
+  return (await findRecord(client, topic)) ? { cause, stores: counting } : null
 }
 
-function keptText(stores: string[]): string {
-  if (stores.length === 0) return 'this repartition topic keeps its records'
-  return `these stores keep their state: ${listOf(stores)}`
+async function isRunning({ client, names }: Comparison): Promise<boolean> {
+  const state = (await findGroup(client, names.applicationId))?.groupState
+  return Boolean(state) && state !== 'Empty'
 }
 
-async function groupActivity({
-  client,
-  names,
-}: Comparison): Promise<'running' | 'stopped' | 'no-group'> {
-  const group = await findGroup(client, names.applicationId)
-  if (!group?.groupState) return 'no-group'
-  return group.groupState === 'Empty' ? 'stopped' : 'running'
-}
-
-/** Returns the stores that have state, and would count a repeated record again. */
+/** Returns the stores that have state, and would count a repeated record of the topic again. */
 async function storesThatCountAgain(
   comparison: Comparison,
+  topic: string,
   stores: readonly string[],
 ): Promise<string[]> {
-  const { client, names, planner, topology } = comparison
+  const { client, names, planner } = comparison
   const kept: string[] = []
   for (const store of stores) {
-    // A table that reads its records again ends with the same rows.
-    if (TABLE_NODE.test(topology.writersOf(store)[0]!)) continue
     const changelog = names.changelog(store)
-    if (planner.hasCreated(changelog)) continue
+    if (!countsAgain(comparison, topic, store) || planner.isNew(changelog)) continue
     if (await findRecord(client, changelog)) kept.push(store)
   }
   return kept
+}
+
+/**
+ * A table that reads its records again ends with the same rows, and so do the tables that are
+ * computed from it. But the repartition topic of KTable.groupBy has additions and subtractions.
+ */
+function countsAgain({ topology, names }: Comparison, topic: string, store: string): boolean {
+  const writer = topology.writersOf(store)[0]!
+  if (TABLE_SOURCE.test(writer)) return false
+  return !TABLE_OPERATOR.test(writer) || topology.tableUpdateTopics.has(names.inTopology(topic))
 }
 
 function isFedByOtherInput(comparison: Comparison, topic: string, store: string): boolean {

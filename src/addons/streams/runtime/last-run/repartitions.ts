@@ -1,13 +1,13 @@
-// Warns about records that wait in repartition topics which their operator no longer reads. They
-// are reported until they are processed or the topic is deleted.
+// Finds records that wait in repartition topics which their operator no longer reads.
 import { isRetriableError } from '../../../../client/errors.ts'
 import { findRecord } from '../evidence.ts'
-import { commitsOf, type Comparison, warn } from './comparison.ts'
+import { type Change, commitsOf, type Comparison } from './comparison.ts'
 import { previousName } from './layout.ts'
 
 const INTERNAL_TOPIC = /-(repartition|subscription-.+-topic)$/i
+const DRAIN = 'or first run the old topology until it has no lag'
 
-export async function compareRepartitionTopics(comparison: Comparison): Promise<void> {
+export async function compareRepartitionTopics(comparison: Comparison): Promise<Change[]> {
   const { topology, names, committed, layouts } = comparison
   const prefix = `${names.applicationId}-`
   const committedTopics = [...committed.keys()]
@@ -20,46 +20,37 @@ export async function compareRepartitionTopics(comparison: Comparison): Promise<
     ...before.map(({ name }) => prefix + name),
   ])
 
+  const changes: Change[] = []
   for (const topic of oldTopics) {
     const name = topic.slice(prefix.length)
-    if (!layouts.has(topic)) {
-      await warnOfAbandonedTopic(comparison, topic, name)
-    } else if (previousName(topology, name, before, now) !== undefined) {
-      await warnOfTakenTopic(comparison, topic)
-    }
+    const isAbandoned = !layouts.has(topic)
+    if (!isAbandoned && previousName(topology, name, before, now) === undefined) continue
+    const count = await countUnread(comparison, topic)
+    if (count === 0) continue
+    const unread = `${topic} has ${count} unread ${count === 1 ? 'record' : 'records'}`
+    changes.push(isAbandoned ? abandonedTopic(unread, name) : takenTopic(unread))
   }
+  return changes
 }
 
 /** `name` is the topic's name without the application ID. */
-async function warnOfAbandonedTopic(
-  comparison: Comparison,
-  topic: string,
-  name: string,
-): Promise<void> {
-  const count = await countUnread(comparison, topic)
-  if (count === 0) return
+function abandonedTopic(unread: string, name: string): Change {
   const how = name.endsWith('-repartition')
     ? `pass { name: '${name.replace(/-repartition$/, '')}' } to the grouping that wrote it, or to a repartition() in its place`
     : 'undo the edit'
-  warn(
-    comparison,
-    `abandoned ${topic}`,
-    `The results lack ${unreadText(count, topic)}, which this topology no longer uses. Adding or ` +
-      'removing an operator renames unnamed repartition topics',
-    `. To process only these records, stop the application when it has no lag, and ${how}. To ` +
-      'discard them, delete the topic',
-  )
+  return {
+    problem:
+      `${unread}, but this topology no longer uses it. Adding or removing an operator renames ` +
+      'unnamed repartition topics',
+    remedy: `${how}, ${DRAIN}. To discard the records, delete the topic`,
+  }
 }
 
-async function warnOfTakenTopic(comparison: Comparison, topic: string): Promise<void> {
-  const count = await countUnread(comparison, topic)
-  if (count === 0) return
-  warn(
-    comparison,
-    `taken ${topic}`,
-    `The ${unreadText(count, topic)} ${count === 1 ? 'seems' : 'seem'} to reach another operator ` +
-      'now, which has taken its generated name',
-  )
+function takenTopic(unread: string): Change {
+  return {
+    problem: `${unread}, but another operator seems to have taken its generated name`,
+    remedy: `pass each old name in the option 'name' of the operator that had it, ${DRAIN}`,
+  }
 }
 
 /**
@@ -82,8 +73,4 @@ async function countUnread({ client, committed }: Comparison, topic: string): Pr
     if (isRetriableError(error)) throw error
   })
   return count
-}
-
-function unreadText(count: number, topic: string): string {
-  return `${count} unread ${count === 1 ? 'record' : 'records'} of ${topic}`
 }

@@ -1,9 +1,14 @@
-// Warns about stores that are gone, have changed, have missed input, or start without state.
+// Finds stores that are gone, have changed, have missed input, or would start without state.
+//
+// Up to 0.10.0, an idle partition kept the layout of an earlier topology. So a store counts as
+// changed only if no commit has its present form.
+import { maxOf } from '../../../../../base/arrays.ts'
+import { EARLIEST, listOffsets } from '../../../../client/index.ts'
 import { canPassStoreName, isGeneratedName } from '../../describe.ts'
 import { checksumOf, type StoreLayout } from '../commit-metadata.ts'
-import { describeMovedKey } from '../evidence.ts'
+import { describeMovedKey, findRecord, hasEntries } from '../evidence.ts'
 import { listOf } from '../waits.ts'
-import { type Commit, commitsOf, type Comparison, warn } from './comparison.ts'
+import { type Change, type Commit, commitsOf, type Comparison } from './comparison.ts'
 import { previousName } from './layout.ts'
 
 /** An input topic of which the application has processed records. */
@@ -15,54 +20,96 @@ interface Input {
   readonly oldStores: readonly StoreLayout[]
 }
 
-export async function compareStores(comparison: Comparison): Promise<void> {
-  const inputs: Input[] = []
+const UNDO = 'undo the edit'
+
+export async function compareStores(comparison: Comparison): Promise<Change[]> {
+  /** By store, because several inputs can feed one. */
+  const changes = new Map<string, Change>()
   for (const [topic, { stores }] of comparison.layouts) {
     const commits = commitsOf(comparison, topic)
     if (commits.length === 0) continue
     const oldStores = commits.flatMap(({ layout }) => layout?.stores ?? [])
     const input = { topic, commits, stores, oldStores }
-    inputs.push(input)
-    warnOfLostResults(comparison, input)
-    await compareStoresWithState(comparison, input)
+    for (const { name } of goneStores(comparison, input).filter(isBuffer))
+      if (await holdsEntries(comparison, name)) changes.set(name, lostBuffer(name))
+    for (const store of stores.filter(({ name }) => !changes.has(name))) {
+      const change = await compareStore(comparison, input, store)
+      if (change !== null) changes.set(store.name, change)
+    }
   }
-  warnOfEmptyStores(comparison, inputs)
+  return [...changes.values()]
 }
 
-function warnOfLostResults(comparison: Comparison, input: Input): void {
-  for (const { name, kind } of goneStores(comparison, input)) {
-    if (kind !== 'suppression' && kind !== 'outer-join') continue
-    warn(
-      comparison,
-      `gone ${name}`,
-      `Store ${name} is gone, so any results that it held back are lost`,
-    )
+/** A buffer holds results back. Unlike other stores, it needs no earlier input. */
+function isBuffer({ kind }: StoreLayout): boolean {
+  return kind === 'suppression' || kind === 'outer-join'
+}
+
+function holdsEntries({ client, names }: Comparison, store: string): Promise<boolean> {
+  return hasEntries(client, names.changelog(store))
+}
+
+function accepting(store: string, effect: string): Pick<Change, 'acceptance'> {
+  return { acceptance: { name: `store:${store}`, effect } }
+}
+
+function lostBuffer(name: string): Change {
+  return {
+    problem: `Store ${name} is gone from the topology, but still holds results back`,
+    remedy: UNDO,
+    ...accepting(name, 'these results are lost'),
   }
 }
 
 function goneStores({ topology }: Comparison, { oldStores }: Input): StoreLayout[] {
   const remaining = new Set(topology.stores().map(({ name }) => name))
-  return oldStores.filter(({ name }) => !remaining.has(name))
+  const byName = new Map(oldStores.map((store) => [store.name, store]))
+  return [...byName.values()].filter(({ name }) => !remaining.has(name))
 }
 
-function startsEmpty({ planner, names }: Comparison, store: StoreLayout): boolean {
-  return planner.hasCreated(names.changelog(store.name))
-}
-
-async function compareStoresWithState(comparison: Comparison, input: Input): Promise<void> {
-  const missed: string[] = []
-  for (const store of input.stores) {
-    if (startsEmpty(comparison, store)) continue
-    if (wasFed(comparison, input, store.name)) await warnOfChangedStore(comparison, input, store)
-    else missed.push(store.name)
+async function compareStore(
+  comparison: Comparison,
+  input: Input,
+  store: StoreLayout,
+): Promise<Change | null> {
+  const { name } = store
+  const isNew = comparison.planner.isNew(comparison.names.changelog(name))
+  const isFed = wasFed(comparison, input, name)
+  if (isBuffer(store) && !isFed && (isNew || !(await holdsEntries(comparison, name)))) return null
+  if (isNew) return emptyStore(comparison, input, store)
+  if (!isFed) {
+    return {
+      problem:
+        `Store ${name} has missed records of ${input.topic}, which a topology without it has ` +
+        'processed. Adding or removing an operator renames unnamed stores',
+      remedy: UNDO,
+      ...accepting(name, 'the store continues without those records'),
+    }
   }
-  if (missed.length === 0) return
-  warn(
-    comparison,
-    `missed ${listOf(missed)}`,
-    `The state in ${listOf(missed)} has missed records of ${input.topic}, which a topology with ` +
-      'other stores has processed. Adding or removing an operator renames unnamed stores',
-  )
+  const change = changedStore(comparison, input, store)
+  if (change !== null && (!isBuffer(store) || (await holdsEntries(comparison, name)))) return change
+  return (await movedKeys(comparison, input, store)) ?? deletedWindows(comparison, input, name)
+}
+
+/** Names the stores that are gone, because they may have been renamed. */
+function emptyStore(comparison: Comparison, input: Input, store: StoreLayout): Change {
+  const problem = `Store ${store.name} has no state, although the application has already processed records of ${input.topic}`
+  const acceptance = accepting(store.name, 'the store starts empty')
+  const gone = goneStores(comparison, input).filter(({ kind }) => kind === store.kind)
+  if (gone.length === 0) {
+    const causes = 'The store is new or renamed, or its changelog was deleted'
+    return { problem: `${problem}. ${causes}`, ...acceptance }
+  }
+  const similar = gone.filter(({ outputs }) => outputs === store.outputs)
+  const names = (similar.length === 1 ? similar : gone).map(({ name }) => name)
+  const how = names.length === 1 ? `{ as: '${names[0]}' }` : "its old name in the option 'as'"
+  return {
+    problem:
+      `${problem}. It was probably named ${names.length === 1 ? '' : 'one of '}${listOf(names)}. ` +
+      'Adding or removing an operator renames unnamed stores',
+    remedy: names.every(canPassStoreName) ? `pass ${how} to its operator` : UNDO,
+    ...acceptance,
+  }
 }
 
 /** Whether the topic fed the store at each commit, as far as the commits show. */
@@ -76,98 +123,73 @@ function wasFed({ topology }: Comparison, { commits }: Input, store: string): bo
   })
 }
 
-/** Warns of the first change to a store that keeps its name and its state. */
-async function warnOfChangedStore(
-  comparison: Comparison,
-  input: Input,
-  store: StoreLayout,
-): Promise<void> {
+/** Returns the first change to a store that keeps its name, and would misread its entries. */
+function changedStore(comparison: Comparison, input: Input, store: StoreLayout): Change | null {
   const { topic, stores, oldStores } = input
   const { name, side } = store
   const oldVersions = oldStores.filter((old) => old.name === name)
+  if (oldVersions.length === 0) return null
 
-  const reshaped = oldVersions.find((old) => shapeOf(old) !== shapeOf(store))
-  if (reshaped !== undefined) {
-    const change = `Store ${name} has changed from ${shapeOf(reshaped)} to ${shapeOf(store)}`
-    const effect = 'the results that use its old entries are wrong'
-    return warn(comparison, `shape ${name}`, `${change}, so ${effect}`)
+  // A custom store may wrap a built-in one.
+  if (store.kind && oldVersions.every((old) => old.kind && shapeOf(old) !== shapeOf(store))) {
+    const problem = `Store ${name} has changed from ${shapeOf(oldVersions[0]!)} to ${shapeOf(store)}`
+    return { problem, remedy: `${UNDO}. A store with another name starts empty` }
   }
 
-  if (side && oldVersions.some((old) => old.side && old.side !== side)) {
-    const change = `${topic} has become the ${side} side of the join that uses store ${name}`
-    const effect = "its old records are joined as the other side's"
-    return warn(comparison, `side ${name}`, `${change}, so ${effect}`)
+  if (side && oldVersions.every((old) => old.side && old.side !== side)) {
+    const problem = `${topic} has become the ${side} side of the join that uses store ${name}`
+    return { problem, remedy: UNDO }
   }
 
   const previous = previousName(comparison.topology, name, oldStores, stores)
-  if (previous !== undefined) {
-    const change = `The operator that used store ${previous} now seems to use ${name}`
-    return warn(comparison, `taken ${name}`, `${change}, so it has the state of another operator`)
+  if (previous === undefined) return null
+  return {
+    problem: `The operator that used store ${previous} now seems to use ${name}, which has the state of another operator`,
+    remedy: canPassStoreName(previous) ? `pass { as: '${previous}' } to it` : UNDO,
   }
-
-  await warnOfMovedKeys(comparison, input, store)
 }
 
 function shapeOf({ kind, windows }: StoreLayout): string {
-  return windows ?? `a ${kind ?? 'custom'} store`
+  return windows ?? `a ${kind} store`
 }
 
-/** Warns if a repartition was added or removed before the store, and a key has changed its task. */
-async function warnOfMovedKeys(
-  comparison: Comparison,
-  { topic, commits }: Input,
+/** Finds an added or removed repartition before the store that moves a key to another task. */
+async function movedKeys(
+  { client, names }: Comparison,
+  { topic, commits, oldStores }: Input,
   { name, isDirect }: StoreLayout,
-): Promise<void> {
-  const { client, names } = comparison
-  const hadOtherRoute = (old: StoreLayout) => old.name === name && old.isDirect !== isDirect
-  const ends = commits
-    .filter(({ layout }) => layout?.stores.some(hadOtherRoute))
-    .map(({ partition, offset }) => [partition, offset] as const)
+): Promise<Change | null> {
+  const oldVersions = oldStores.filter((old) => old.name === name)
+  if (oldVersions.length === 0 || oldVersions.some((old) => old.isDirect === isDirect)) return null
+  const ends = commits.map(({ partition, offset }) => [partition, offset] as const)
   const { partitions } = await client.topic(names.changelog(name))
   const movedKey = await describeMovedKey(client, topic, ends, partitions.length)
-  if (movedKey === null) return
+  if (movedKey === null) return null
   const change = `A repartition of ${topic} was ${isDirect ? 'removed' : 'added'} before store ${name}`
-  warn(
-    comparison,
-    `moved ${topic}`,
-    `${change}, which separates keys from their state: ${movedKey}`,
-    ', with a repartition after the source',
-  )
+  return { problem: `${change}, which separates keys from their state: ${movedKey}`, remedy: UNDO }
 }
 
-/** Covers all inputs, and names the stores that are gone, because they may have been renamed. */
-function warnOfEmptyStores(comparison: Comparison, inputs: readonly Input[]): void {
-  const empty = inputs.flatMap(({ topic, stores }) =>
-    stores.filter((store) => startsEmpty(comparison, store)).map(({ name }) => ({ name, topic })),
-  )
-  if (empty.length === 0) return
-  const problem =
-    `Starting with no state in ${listOf(empty.map(({ name }) => name))}, although the ` +
-    `application has already processed records of ${listOf(empty.map(({ topic }) => topic))}`
-
-  const gone = new Map<string, string>()
-  for (const input of inputs) {
-    for (const old of goneStores(comparison, input)) gone.set(old.name, describeGone(old, input))
+/** Finds open windows that retention has deleted from the changelog of an earlier release. */
+async function deletedWindows(
+  { client, names, topology }: Comparison,
+  { commits }: Input,
+  name: string,
+): Promise<Change | null> {
+  const { retentionMs } = topology.stores().find((store) => store.name === name)!
+  if (retentionMs === null) return null
+  const topic = names.changelog(name)
+  const { partitions } = await client.topic(topic)
+  for (const { partition, isOld, times } of commits) {
+    if (!isOld || times.length === 0 || partition >= partitions.length) continue
+    const start = (await listOffsets(client, topic, [partition], EARLIEST)).get(partition) ?? 0
+    if (start === 0) continue
+    const first = await findRecord(client, topic, undefined, new Map([[partition, start]]))
+    const expiredBefore = maxOf(times.map(([, ms]) => ms)) - retentionMs
+    if (first !== undefined && first.timestamp <= expiredBefore) continue
+    return {
+      problem: `Store ${name} lacks open windows, because retention has deleted records of ${topic}-${partition}`,
+      ...accepting(name, 'these windows start empty'),
+    }
   }
-  if (gone.size === 0) {
-    const causes = 'The store is new or renamed, or its changelog was deleted'
-    return warn(comparison, 'new stores', `${problem}. ${causes}`)
-  }
-  const how = [...gone.keys()].every((name) => canPassStoreName(name))
-    ? "pass each old name in the option 'as' of the operator that had it"
-    : 'undo the edit'
-  warn(
-    comparison,
-    'new stores',
-    `${problem}. Adding or removing an operator renames unnamed stores. These stores are no ` +
-      `longer used: ${listOf([...gone.values()])}`,
-    '. To keep the old state instead, which lacks the records of this run (whose wrong results ' +
-      `stay in the output topics), ${how}`,
-  )
-}
-
-/** Names the store's successor if exactly one store has the same kind and outputs. */
-function describeGone(old: StoreLayout, { stores }: Input): string {
-  const similar = stores.filter(({ kind, outputs }) => kind === old.kind && outputs === old.outputs)
-  return similar.length === 1 ? `${old.name} (probably now ${similar[0]!.name})` : old.name
+  return null
 }

@@ -1,0 +1,81 @@
+// Deletes what an application has stored, so that its next run processes the input from the start.
+import { Metadata } from '../../../../protocol/api/03-metadata.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import { deleteGroup, deleteTopics, findGroup } from '../../../client/admin.ts'
+import {
+  type Client,
+  committedOffsetsAndMetadata,
+  describeForReset,
+  KafkaError,
+} from '../../../client/index.ts'
+import { StreamsError } from '../errors.ts'
+import type { Topology } from '../topology.ts'
+import { parseMetadata } from './commit-metadata.ts'
+import type { Names } from './plan.ts'
+
+/**
+ * Deletes the internal topics of this topology and of the last run, and then the group. In that
+ * order, a second call completes an interrupted one. Rejects with StreamsError if the group has
+ * members, and with KafkaError, PeerError or ClientError.
+ */
+export async function resetApplication(
+  client: Client,
+  topology: Topology,
+  names: Names,
+): Promise<void> {
+  const { applicationId } = names
+  const describe = async () => (await findGroup(client, applicationId))?.groupState
+  const state = await describeForReset(client, applicationId, describe)
+  if (state && state !== 'Empty' && state !== 'Dead') throw runningError(applicationId)
+  await deleteAll(client, await internalTopicsOf(client, topology, names))
+  const { errorCode } = await deleteGroup(client, applicationId)
+  if (errorCode === errors.NON_EMPTY_GROUP) throw runningError(applicationId)
+  if (errorCode !== errors.NONE && errorCode !== errors.GROUP_ID_NOT_FOUND)
+    throw new KafkaError(errorCode, `Failed to delete group ${applicationId}`)
+}
+
+/** It does not go by prefix, because another applicationId can start with this one. */
+async function internalTopicsOf(
+  client: Client,
+  topology: Topology,
+  names: Names,
+): Promise<string[]> {
+  const committed = await committedOffsetsAndMetadata(client, names.applicationId)
+  const layouts = [...committed.values()]
+    .flatMap((partitions) => [...partitions.values()])
+    .flatMap(({ metadata }) => parseMetadata(metadata).layout ?? [])
+  const stores = [...topology.stores(), ...layouts.flatMap((layout) => layout.stores)]
+  const repartitions = [
+    ...topology.repartitionTopics.keys(),
+    ...layouts.flatMap((layout) => layout.repartitions.map(({ name }) => name)),
+  ]
+  return [
+    ...new Set(stores.map(({ name }) => names.changelog(name))),
+    ...new Set(repartitions.map((name) => `${names.applicationId}-${name}`)),
+  ]
+}
+
+/** Resolves when no broker lists the topics any more. */
+async function deleteAll(client: Client, topics: readonly string[]): Promise<void> {
+  if (topics.length === 0) return
+  for (const { name, errorCode } of await deleteTopics(client, topics)) {
+    if (errorCode !== errors.NONE && errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION)
+      throw new KafkaError(errorCode, `Failed to delete topic ${name}`)
+  }
+  const draft = { topics: topics.map((name) => ({ name })), allowAutoTopicCreation: false }
+  await client.retry(async () => {
+    for (const { nodeId } of (await client.metadata([])).brokers) {
+      const listed = await client.send(Metadata, draft, { to: nodeId })
+      const left = listed.topics.find(({ errorCode }) => errorCode === errors.NONE)
+      if (left) throw new KafkaError(errors.REQUEST_TIMED_OUT, `Topic ${left.name} still exists`)
+    }
+  })
+}
+
+function runningError(applicationId: string): StreamsError {
+  return new StreamsError(
+    'APPLICATION_ID_IN_USE',
+    `Cannot reset ${applicationId} while its group has members. Stop all instances. One that has ` +
+      'crashed leaves the group after its session timeout (sessionTimeoutMs)',
+  )
+}

@@ -1,0 +1,135 @@
+// Checks that an application can use transactions, and that none of an earlier owner is still open.
+import { InitProducerId } from '../../../../protocol/api/22-init-producer-id.ts'
+import { TxnOffsetCommit } from '../../../../protocol/api/28-txn-offset-commit.ts'
+import { RESOURCE_BROKER } from '../../../../protocol/codes.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import { describeConfigs } from '../../../client/configs.ts'
+import {
+  type Client,
+  type Consumer,
+  Coordinator,
+  hasCode,
+  KafkaError,
+  LATEST,
+  listOffsets,
+} from '../../../client/index.ts'
+import { TRANSACTION_TIMEOUT_MS } from '../../../client/transactional-producer.ts'
+import { StreamsError } from '../errors.ts'
+import type { KafkaStreamsOptions } from '../options.ts'
+import type { Topology } from '../topology.ts'
+import type { Names, PlannedTask } from './plan.ts'
+import { endOf } from './restore.ts'
+
+/** From this version on, the group can reject the offsets of a former member (KIP-447). */
+const MIN_OFFSET_COMMIT_VERSION = 3
+const STATE_TOPIC = '__transaction_state'
+const REPLICATION_FACTOR = 'transaction.state.log.replication.factor'
+const CHECK_STATE_TOPIC = `Check that all brokers are running, and that there are enough for ${REPLICATION_FACTOR} and transaction.state.log.min.isr`
+
+const REMEDIES: ReadonlyMap<number, string> = new Map([
+  [
+    errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+    'Add an ACL for Write on the transactional IDs that start with the applicationId',
+  ],
+  [
+    errors.INVALID_TRANSACTION_TIMEOUT,
+    `Raise transaction.max.timeout.ms on the brokers to ${TRANSACTION_TIMEOUT_MS}`,
+  ],
+  [errors.COORDINATOR_NOT_AVAILABLE, CHECK_STATE_TOPIC],
+  [errors.NOT_ENOUGH_REPLICAS, CHECK_STATE_TOPIC],
+])
+
+/** Returns false for at-least-once processing, and for an application that writes no records. */
+export function needsTransactions(topology: Topology, options: KafkaStreamsOptions): boolean {
+  if (options.processingGuarantee === 'at_least_once') return false
+  return (
+    topology.stores().length > 0 ||
+    topology.whole().nodes.some(({ kind }) => kind === 'sink') ||
+    [options.failedRecords, options.unreadableRecords].some((one) => typeof one === 'object')
+  )
+}
+
+export function transactionalIdOf(applicationId: string, task: string): string {
+  return `${applicationId}-${task}`
+}
+
+/**
+ * Looks up a transaction coordinator once, without fencing a running instance. Rejects with
+ * StreamsError on proof that the cluster cannot run transactions.
+ */
+export async function requireTransactions(client: Client, applicationId: string): Promise<void> {
+  if (((await client.link()).version(TxnOffsetCommit) ?? 0) < MIN_OFFSET_COMMIT_VERSION)
+    throw noTransactionsError('the brokers are older than Apache Kafka 2.5', 'Upgrade them')
+  const transactionalId = transactionalIdOf(applicationId, '0_0')
+  try {
+    await new Coordinator(client, 'transaction', transactionalId, { patienceMs: 0 }).find()
+  } catch (error) {
+    if (hasCode(error, errors.COORDINATOR_NOT_AVAILABLE)) await requireEnoughBrokers(client)
+    throw error
+  }
+}
+
+/** A broker creates the state topic at the first lookup, but only with all of its replicas. */
+async function requireEnoughBrokers(client: Client): Promise<void> {
+  const { brokers, topics } = await client.metadata([STATE_TOPIC])
+  if (topics[0]?.errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION || brokers.length === 0) return
+  const broker = String(brokers[0]!.nodeId)
+  const keys = [REPLICATION_FACTOR, 'samsa.profile']
+  const [described] = await describeConfigs(client, RESOURCE_BROKER, [broker], { keys })
+  const [factor, profile] = keys.map((key) => described?.configs.find(({ name }) => name === key))
+  // A single Samsa broker for development creates the topic with one replica.
+  if (brokers.length === 1 && profile?.value === 'development') return
+  const needed = Number(factor?.value ?? 0)
+  if (needed <= brokers.length) return
+  throw noTransactionsError(
+    `${REPLICATION_FACTOR} is ${needed}, but the number of brokers is ${brokers.length}`,
+    'Start more brokers, or lower that setting and transaction.state.log.min.isr',
+  )
+}
+
+/** Turns an error that means that transactions are unavailable into a StreamsError. */
+export function explainNoTransactions(error: unknown): unknown {
+  if (!hasCode(error, ...REMEDIES.keys())) return error
+  return noTransactionsError(error.message, REMEDIES.get(error.errorCode)!, error)
+}
+
+function noTransactionsError(problem: string, remedy: string, cause?: unknown): StreamsError {
+  return new StreamsError(
+    'NO_TRANSACTIONS',
+    `Cannot use transactions, which exactly-once processing needs: ${problem}. ${remedy}. Or set ` +
+      "processingGuarantee: 'at_least_once', with which a crash can count records twice",
+    cause,
+  )
+}
+
+/** Fences the producer with this ID, and aborts its open transaction. */
+export async function fence(client: Client, transactionalId: string): Promise<void> {
+  const draft = { transactionalId, transactionTimeoutMs: TRANSACTION_TIMEOUT_MS }
+  const { errorCode } = await new Coordinator(client, 'transaction', transactionalId).request({
+    send: (to) => client.send(InitProducerId, draft, { to }),
+    errorOf: (response) => response.errorCode,
+    retries: [errors.CONCURRENT_TRANSACTIONS],
+  })
+  if (errorCode === errors.NONE) return
+  throw new KafkaError(errorCode, `InitProducerId failed for transactional id ${transactionalId}`)
+}
+
+/**
+ * Rejects with a retriable error while a transaction has offsets or changelog records of the task.
+ * That transaction can have the ID of a task that another instance has yet to fence.
+ * Afterwards the state can be restored, because a former owner can no longer commit (KIP-447).
+ */
+export async function requireNoOpenTransaction(
+  { client, consumer, names }: { client: Client; consumer: Consumer; names: Names },
+  { part, partition, topics }: PlannedTask,
+): Promise<void> {
+  await consumer.committed(topics.map((topic) => ({ topic, partition })))
+  for (const { name } of part.stores) {
+    const topic = names.changelog(name)
+    const highWatermark =
+      (await listOffsets(client, topic, [partition], LATEST)).get(partition) ?? 0
+    if ((await endOf(client, { topic, partition })) >= highWatermark) continue
+    const what = `Cannot restore from ${topic}-${partition} until its open transaction has ended`
+    throw new KafkaError(errors.CONCURRENT_TRANSACTIONS, what)
+  }
+}
