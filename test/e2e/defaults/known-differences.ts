@@ -79,7 +79,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     shortcut: 'age-by-arrival',
     scenario: 'old-timestamps',
-    modes: ['fixture'],
+    modes: DEVELOPMENT,
     samsa: { kept: true },
   },
   {
