@@ -12,6 +12,20 @@ const COMMITS = '__consumer_offsets-0/00000000000000000000.log'
 /** Later releases commit with sequence 0. */
 const WITH_SEQUENCE_MINUS_ONE = 'e33d545c'
 
+test.each(releasesWith('crashed-streams'))(
+  'an application with default options counts the records of open transactions once (%s)',
+  async (commit) => {
+    const { warnings, resume, produce, read } = await openStreamsData(commit, 'crashed-streams')
+    await produce('clicks', [clickIn(0), clickIn(1)])
+    await resume(topologyOf(streams), { applicationId: OPTIONS.applicationId })
+    const counts = ['user0=1', 'user0=2', 'user0=3', 'user0=4', 'user1=1', 'user1=2', 'user1=3']
+    expect(await read('counts', 0, counts.length)).toEqual(counts)
+    expect(exceptRetention(warnings).filter((line) => !/^(Waiting|Resolved)/.test(line))).toEqual(
+      [],
+    )
+  },
+)
+
 describe.each(releasesWith('exactly-once'))('%s', (commit) => {
   test('an application continues after its old commits, which stay unchanged and valid', async () => {
     const opened = await openStreamsData(commit, 'exactly-once')

@@ -39,7 +39,7 @@ export async function openStreamsData(commit: string, name: string) {
   }
   /** Waits for `count` records, and returns them in sorted order. */
   async function read(topic: string, offset: number, count: number, format = '%s') {
-    const words = `consume ${topic} --offset ${offset} -n ${count} --follow -b ${bootstrapServers}`
+    const words = `consume ${topic} --offset ${offset} -n ${count} --follow --committed -b ${bootstrapServers}`
     const lines = await run([...words.split(' '), '--format', `${format}\n`])
     return lines.trim().split('\n').sort()
   }

@@ -17,10 +17,12 @@ export const streamsFailures: Check = {
   about: 'samsa/streams keeps the healthy results when others fail, also across a restart',
   async run(trial) {
     const cluster = await open(trial, [])
-    await play(trial, cluster, 'skip', { failedRecords: 'skip' })
+    await play(trial, cluster, 'skip', {
+      failedRecords: 'skip',
+      processingGuarantee: 'at_least_once',
+    })
     await play(trial, cluster, 'letters', {
       failedRecords: { deadLetterTopic: 'letters-dead' },
-      processingGuarantee: 'exactly_once_v2',
     })
   },
 }

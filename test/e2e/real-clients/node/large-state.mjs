@@ -20,7 +20,6 @@ const streams = new KafkaStreams(builder.build(), {
   applicationId: 'large',
   bootstrapServers,
   stateDir,
-  processingGuarantee: 'exactly_once_v2',
   warn: (message) => say('warn', { message }),
   failed: (error) => say('failed', { message: error.stack }),
 })
