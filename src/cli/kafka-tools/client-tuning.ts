@@ -72,6 +72,15 @@ export class Tuning {
     return found.map((name) => supported[name]!)
   }
 
+  #isRoundRobin(): boolean {
+    const text = this.#properties.get('partitioner.class')?.trim()
+    if (text === undefined) return false
+    if (/(^|\.)RoundRobinPartitioner$/i.test(text)) return true
+    // Tutorials for Kafka 3 name the class of the default, which Kafka 4 has removed.
+    if (text === 'org.apache.kafka.clients.producer.internals.DefaultPartitioner') return false
+    throw invalidValue('partitioner.class', text, 'only RoundRobinPartitioner is supported')
+  }
+
   producer(
     context: CommandContext,
     client: Client,
@@ -79,7 +88,7 @@ export class Tuning {
   ): ProducerOptions {
     const size = this.integer('batch.size')
     const max = this.integer('max.request.size')
-    const [rotates] = this.#classes('partitioner.class', { RoundRobinPartitioner: true })
+    const rotates = this.#isRoundRobin()
     const timeoutMs = this.integer('delivery.timeout.ms') ?? DELIVERY_TIMEOUT_MS
     const reported = new Set<string>()
     return {

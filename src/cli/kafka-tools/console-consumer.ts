@@ -96,7 +96,7 @@ export async function consoleConsumer(
   context: CommandContext,
   options: ToolOptions,
 ): Promise<number> {
-  checkTopicOptions(context, options)
+  checkTopicOptions(options)
   const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
   const properties = clientProperties(context, options, 'consumer')
   const named = namedGroup(context, options)
@@ -126,7 +126,7 @@ export async function consoleConsumer(
   })
 }
 
-function checkTopicOptions(context: CommandContext, options: ToolOptions): void {
+function checkTopicOptions(options: ToolOptions): void {
   const hasOption = (name: string): boolean => options.has(name)
   if (hasOption('topic') === hasOption('include')) {
     throw new ToolFailure('Exactly one of the following arguments is required: [topic], [include]')
@@ -135,22 +135,11 @@ function checkTopicOptions(context: CommandContext, options: ToolOptions): void 
     throw new ToolFailure('The topic is required when partition is specified.')
   }
   if (hasOption('offset') && !hasOption('partition')) {
-    warnIgnored(context, '--offset', 'without --partition')
+    throw new ToolFailure('The partition is required when offset is specified.')
   }
-  if (hasOption('offset') && hasOption('partition') && hasOption('from-beginning')) {
-    warnIgnored(context, '--from-beginning', 'with --offset')
+  if (hasOption('offset') && hasOption('from-beginning')) {
+    throw new ToolFailure('Options from-beginning and offset cannot be specified together.')
   }
-}
-
-/**
- * Warns about an option that has no effect. Apache Kafka's tool rejects such a command line: see
- * "Ignored options" in docs/reference/kafka-scripts.md.
- */
-function warnIgnored(context: CommandContext, what: string, why: string): void {
-  context.error(
-    `Warning: ${what} has no effect ${why}. Apache Kafka's tool rejects this combination of ` +
-      'options.\n',
-  )
 }
 
 function namedGroup(context: CommandContext, options: ToolOptions): string | undefined {
@@ -159,10 +148,10 @@ function namedGroup(context: CommandContext, options: ToolOptions): string | und
     clientProperties(context, options, 'consumer').get('group.id'),
   ]
   const [id, other] = new Set(given.filter((each) => each !== undefined))
-  if (other !== undefined) warnIgnored(context, `group.id=${other}`, `with --group ${id}`)
+  if (other !== undefined)
+    throw new ToolFailure(`The group ids of --group and group.id do not match: '${id}', '${other}'`)
   if (id === undefined || !options.has('partition')) return id
-  warnIgnored(context, `the group ${id}`, 'with --partition')
-  return undefined
+  throw new ToolFailure('Options group and partition cannot be specified together.')
 }
 
 function settingsOf(
@@ -176,7 +165,9 @@ function settingsOf(
   if (options.has('from-beginning')) {
     const reset = properties.get('auto.offset.reset') ?? 'earliest'
     if (reset !== 'earliest')
-      warnIgnored(context, `auto.offset.reset=${reset}`, 'with --from-beginning')
+      throw new ToolFailure(
+        `Can't simultaneously specify --from-beginning and 'auto.offset.reset=${reset}', please remove one option`,
+      )
     all.set('auto.offset.reset', 'earliest')
   }
   const level = options.one('isolation-level')

@@ -55,6 +55,7 @@ export function readPlan(
           'TOPIC,PARTITION,OFFSET with a single --group.',
       )
     }
+    if (Number(offset) < 0) throw new ToolFailure('Invalid negative offset')
     let topics = plan.get(group)
     if (topics === undefined) plan.set(group, (topics = new Map()))
     let offsets = topics.get(topic)

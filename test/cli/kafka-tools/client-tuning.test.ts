@@ -79,12 +79,13 @@ test('linger.ms collects the records of a slow test, and does not delay its end'
   expect((await batches()).length).toBeLessThanOrEqual(2)
 })
 
-test('applies enable.idempotence, max.request.size and retries, and warns about an unknown class', async () => {
+test('applies enable.idempotence, max.request.size and retries, and rejects an unknown class', async () => {
   const { tool, batches } = await start()
-  const { error } = await tool(
-    `producer --topic t ${SET} enable.idempotence=false ${SET} partitioner.class=my.Own ${SET} metadata.max.age.ms=9000000000`,
+  const { out } = await tool(`producer --topic t ${SET} partitioner.class=my.Own`)
+  expect(out).toContain('Invalid value my.Own for configuration partitioner.class')
+  await tool(
+    `producer --topic t ${SET} enable.idempotence=false ${SET} metadata.max.age.ms=9000000000`,
   )
-  expect(error).toMatch(/^[^\n]*Ignoring partitioner.class=my.Own/)
   expect((await batches())[0].producerId).toBe(-1)
   await expect(
     tool(`producer --topic t ${SET} max.request.size=200`, 'x'.repeat(200)),

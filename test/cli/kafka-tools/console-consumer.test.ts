@@ -137,23 +137,11 @@ test('consumer-perf --group commits offsets for that group', async () => {
 test.each([
   ['--command-property auto.offset.reset=first', 'for configuration auto.offset.reset'],
   ['--isolation-level committed', 'for configuration isolation.level'],
+  ['--group g --partition 0', 'Options group and partition cannot be specified together.'],
+  ['--from-beginning --offset 1', 'The partition is required when offset is specified.'],
+  ['--from-beginning --partition 0 --offset 1', 'from-beginning and offset cannot be specified'],
+  ['--group a --command-property group.id=b', 'do not match'],
+  ['--from-beginning --command-property auto.offset.reset=latest', "Can't simultaneously specify"],
 ])('rejects %s instead of ignoring it', async (words, sentence) => {
   expect(await read(`--topic t ${words}`)).toContain(sentence)
-})
-
-test.each([
-  ['--from-beginning --group g --partition 0', 'a', 'the group g has no effect with --partition'],
-  ['--from-beginning --offset 1', 'a', '--offset has no effect without --partition'],
-  [
-    '--from-beginning --partition 0 --offset 1',
-    'b',
-    '--from-beginning has no effect with --offset',
-  ],
-  ['--from-beginning --group a --command-property group.id=b', 'a', 'group.id=b has no effect'],
-  ['--from-beginning --command-property auto.offset.reset=latest', 'a', 'latest has no effect'],
-])('%s runs, and warns about the ignored option', async (words, first, warning) => {
-  await send('both', 'a\nb\n')
-  const reader = launch(bench, `consumer --topic both --max-messages 1 ${words}`)
-  await reader.until(() => reader.isOver())
-  expect(reader.printed).toEqual({ out: `${first}\n`, error: expect.stringContaining(warning) })
 })

@@ -26,12 +26,12 @@ test.each([
   ['--topic t --to-offset 9223372036854775807', 4, above('9223372036854775807')],
   ['--topic t --to-offset 4', 4, ''],
   ['--topic t --shift-by -5', 2, below('-4')],
-  ['--from-file /file.json', 2, below('-1')],
+  ['--from-file /file.json', 2, below('0')],
   ['--topic t --to-current', 1, ''],
   ['--topic t --to-datetime 1960-01-01T00:00:00.000+02', 2, ''],
   ['--topic t --by-duration P100000DT0.0001S', 2, ''],
 ])('%s resets to offset %i', async (words, offset, error) => {
-  expect(await sayings(bench, `${RESET} ${words}`, { text: 't, 0, -1\n' })).toEqual({
+  expect(await sayings(bench, `${RESET} ${words}`, { text: 't, 0, 0\n' })).toEqual({
     out: `t,0,${offset}\n\n`,
     error,
   })
@@ -52,6 +52,11 @@ test.each([
   ['--topic t', "Option '[reset-offsets]' requires one of the following scenarios: "],
 ])('rejects %s', async (words, sentence) => {
   expect(await run(bench, `${RESET} ${words}`, { text: 't,7,0\n' })).toContain(sentence)
+})
+
+test('rejects a negative offset in the file', async () => {
+  const printed = await run(bench, `${RESET} --from-file /file.json`, { text: 't,0,-1\n' })
+  expect(printed).toContain('Invalid negative offset')
 })
 
 test('a share group reset also warns if no record is newer than the timestamp', async () => {

@@ -32,7 +32,6 @@ const DIFFERENCES: readonly Difference[] = [
     lines: [
       /^topics --alter --topic t$/,
       /^topics --create .* 1,1 --replication-factor 1$/,
-      /^console-consumer .* --offset 1$/,
       /^share-groups --describe .* --all-groups$/,
       /^configs .* --force$/,
       /^metadata-quorum describe --status --human-readable$/,
