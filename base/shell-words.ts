@@ -14,5 +14,5 @@ export function quoteForShell(platform: NodeJS.Platform, text: string): string {
 
 /** Quotes a word for a `sh` script. */
 export function posixWord(text: string): string {
-  return /^[\w./:@%+,=~-]+$/u.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
+  return /^[\w./:@%+,=-]+$/u.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
 }

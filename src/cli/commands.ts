@@ -1,16 +1,25 @@
 // The table of `samsa` commands and the dispatcher. Each command is imported on demand, so that
 // `start` does not pay for loading the others.
+import { findCommand, type FoundCommand } from './command-aliases.ts'
+import { withOwnOptions } from './option-aliases.ts'
 import { splitCommand } from './shared/child-command.ts'
 import { withEscapedOutput } from './shared/untrusted-output.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
-import { columns, type CommandDeclaration, helpOf, repeatedOptions } from './shared/arguments.ts'
+import {
+  columns,
+  type CommandDeclaration,
+  helpOf,
+  repeatedOptions,
+  tokensOf,
+} from './shared/arguments.ts'
 import type { CommandContext } from './shared/context.ts'
 import { errorText } from './shared/error-text.ts'
+import { rejectUnexpandedHome } from './shared/home-folder.ts'
 import { copiedConfigHint, withProgramName } from './shared/hints.ts'
 import { withServerLog } from './start/server-log.ts'
 import { LAYOUT_VARIABLE } from '../config/kafka-layout.ts'
 import { likelyTypo } from '../../base/nearest.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../base/start-failure.ts'
+import { StartFailure, usageFailure } from '../../base/start-failure.ts'
 import { nameAndVersion } from './shared/version.ts'
 
 /** The headings under which `samsa --help` lists the commands, in this order. */
@@ -105,7 +114,7 @@ export const COMMANDS: readonly Command[] = [
   {
     name: 'topics',
     group: 'data',
-    summary: 'List, create, describe, alter and delete topics',
+    summary: 'List, create, describe, alter, empty and delete topics',
     run: async (context, words) => (await import('./topics/command.ts')).topics(context, words),
     declaration: async () => (await import('./topics/command.ts')).topicsDeclaration,
   },
@@ -292,7 +301,7 @@ export async function runCommand(
     const { log } = withServerLog({ ...context, log: context.error })
     const isTutorial = words[0] === 'start' && context.environment[LAYOUT_VARIABLE]
     const hint = isTutorial ? copiedConfigHint(error) : ''
-    log((await correctionFor(context, words, error)) ?? errorText(context, error.message) + hint)
+    log(errorText(context, error.message) + hint)
     if (codeOf(error.cause) === 'EADDRINUSE') {
       log(await (await import('./shared/port-holder.ts')).portHolderLine(context, error))
     }
@@ -300,50 +309,59 @@ export async function runCommand(
   }
 }
 
-async function correctionFor(
-  context: CommandContext,
-  words: readonly string[],
-  error: StartFailure,
-): Promise<string | undefined> {
-  // In `consume -f LAYOUT`, the layout fails as a topic, without the exit code of a usage error.
-  const isLayout = /^(Invalid topic name|Topic json does not exist)/.test(error.message)
-  if (error.exitCode === EXIT_FAILURE && !isLayout) return undefined
-  const { correctedError } = await import('./spellings/correction.ts')
-  return correctedError(context, COMMANDS, words, error)
-}
-
 async function dispatch(context: CommandContext, words: readonly string[]): Promise<number> {
-  const [name, ...rest] = words
-  if (name === undefined || name === '--help' || name === '-h') return overview(context)
-  if (name === 'help') return rest.length === 0 ? overview(context) : help(context, rest[0]!)
-  if (name === '--version' || name === '-V') {
+  const [first, ...others] = words
+  if (first === undefined || first === '--help' || first === '-h') return overview(context)
+  if (first === 'help' && others.length === 0) return overview(context)
+  if (first === 'help') return help(context, (await findCommand(COMMANDS, others)).name)
+  if (['--version', '-V', 'version'].includes(first) || words.join() === '-v') {
     context.out(`${nameAndVersion()}\n`)
     return 0
   }
-  if (name === '__complete') {
-    return (await import('./completion/request.ts')).complete(context, COMMANDS, rest)
+  if (first === '__complete') {
+    return (await import('./completion/request.ts')).complete(context, COMMANDS, others)
   }
   // The scripts in existing folders of `samsa kafka-home` rely on the next two names.
-  if (name === '__zookeeper') {
+  if (first === '__zookeeper') {
     const { standInCommand, explainSecondStart } = await import('./kafka-home/zookeeper.ts')
-    return dispatch(...standInCommand(context, rest)).catch(explainSecondStart)
+    return dispatch(...standInCommand(context, others)).catch(explainSecondStart)
   }
-  if (name === '__run-class') {
+  if (first === '__run-class') {
     const { commandOfClass } = await import('./kafka-tools/run-class.ts')
-    return dispatch(context, [...commandOfClass(rest[0]), ...rest.slice(1)])
+    return dispatch(context, [...commandOfClass(others[0]), ...others.slice(1)])
   }
+  return runFound(context, await findCommand(COMMANDS, words))
+}
+
+async function runFound(typedIn: CommandContext, found: FoundCommand): Promise<number> {
+  const { name, words: typed } = found
   const command = commandNamed(name)
   // Each of the `kafka` tools and each example has its own help.
-  const isExample = name === 'example' && rest[0] === 'run' && /^\w/.test(rest[1] ?? '')
-  if (name !== 'kafka' && !isExample && (await wantsHelp(command, rest))) return help(context, name)
+  const isExample = name === 'example' && typed[0] === 'run' && /^\w/.test(typed[1] ?? '')
+  if (name !== 'kafka' && !isExample && (await wantsHelp(command, typed)))
+    return help(typedIn, name)
   const declaration = await command.declaration?.()
-  if (declaration === undefined) return command.run(context, rest)
-  for (const option of repeatedOptions(declaration, splitCommand(declaration, rest).own)) {
+  if (declaration === undefined) return command.run(typedIn, typed)
+  const { words: rest, input } = await withOwnOptions(declaration, found)
+  const context = input === undefined ? typedIn : withInput(typedIn, input)
+  const { own } = splitCommand(declaration, rest)
+  for (const token of tokensOf(declaration, own)) {
+    if (token.kind === 'option' && declaration.options[token.name]?.value === 'DIR')
+      rejectUnexpandedHome(context, token.rawName, token.value ?? '')
+  }
+  for (const option of repeatedOptions(declaration, own)) {
     context.error(`samsa: --${option} is repeated. Only its last value is used.\n`)
   }
   if (!('bootstrap-server' in declaration.options)) return command.run(context, rest)
   const { withDefaultCluster } = await import('./shared/default-cluster.ts')
   return command.run(...(await withDefaultCluster(context, declaration, rest)))
+}
+
+function withInput(context: CommandContext, text: string): CommandContext {
+  async function* input(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from(text)
+  }
+  return { ...context, isInteractive: false, input }
 }
 
 /** Ignores a help option that belongs to a child command, as in `samsa run psql -h HOST`. */

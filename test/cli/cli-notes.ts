@@ -21,9 +21,10 @@ export const NOTES: Readonly<Record<string, readonly string[]>> = {
   ],
   produce: [
     'A line of more than 100 MB ends the command.',
+    "Without `--format`, the command rejects JSON that spans several lines, a compressed file, and another tool's dump of a topic.",
     'With a key schema, write the key of `--key` as JSON.',
     'If you type the lines, Ctrl-C first sends those that you have entered.',
-    "With `--json --schema-registry`, the options select the schema, and a record's `keySchema` and `valueSchema` fields do not. A record of another schema version can therefore change without a warning. Another Protobuf message type causes a warning.",
+    "With a registry, a record's own `keySchema` and `valueSchema` select the schema, unless an option names a schema, subject or message. An ID counts only if it has the same type and name in this registry. Otherwise the subject's latest version applies.",
   ],
   consume: [
     'A terminal gets control characters as escapes, such as `\\u001b`. A pipe gets the exact bytes.',
@@ -34,10 +35,10 @@ export const NOTES: Readonly<Record<string, readonly string[]>> = {
     'A closed pipe can end the command before it leaves its group, which delays the next run by up to 45 seconds. `--follow` may notice a closed pipe only at the next record, except on Linux with the `tail` of GNU or a recent uutils.',
   ],
   groups: [
-    "A partition without a committed offset shows `-`, adds no lag, and is skipped by `--shift-by`. The lag of a share group is the broker's count of unprocessed records.",
+    "A partition without a committed offset shows `-`, adds no lag, and is skipped by `--shift-by`. Deleted records add no lag. A total such as `12+` lacks a partition that has no leader. The lag of a share group is the broker's count of unprocessed records.",
     'A reset checks all named groups before it changes any. With `--topic`, it also creates a group that does not exist. An offset outside the partition becomes the nearest valid offset.',
     'A share group is shifted from its stored start offset. If that lies before finished records, the command warns and suggests a value for `--to-offset`.',
-    'A reset of a streams application covers only its input topics if it uses the streams protocol. With the classic protocol, which is the default, it also covers the repartition topics unless you pass `--topic`.',
+    'Without `--topic`, a reset of a streams application covers only its input topics. With the classic protocol, repartition topics are recognized by their names. No reset clears the state of the application.',
   ],
   flow: [
     "A reader's count includes prefetched and aborted records. For batches that the broker sends from a file, it counts offsets, and so also transaction markers and compacted records.",

@@ -7,6 +7,7 @@ import { COMMANDS } from '../../src/cli/commands.ts'
 import { ADMIN_PROPERTIES } from '../../src/cli/kafka-tools/options.ts'
 import { TOOLS } from '../../src/cli/kafka-tools/tools.ts'
 import { table } from '../config/configuration-page.ts'
+import { aliasesSection } from './aliases-section.ts'
 import { NOTES } from './cli-notes.ts'
 
 const CONNECTION_ROWS = markdownRows(
@@ -28,7 +29,8 @@ export async function cliPage(): Promise<string> {
   )
   const commands = table(['Command', 'Description'], overview)
   const connection = `## Connection options\n\n${table(['Option', 'Description'], CONNECTION_ROWS)}`
-  return [INTRODUCTION, commands, connection, EXIT_CODES, ...sections.flat()].join('\n')
+  const aliases = await aliasesSection()
+  return [INTRODUCTION, commands, connection, EXIT_CODES, ...sections.flat(), aliases].join('\n')
 }
 
 async function toolTable(): Promise<string> {
@@ -86,7 +88,7 @@ const INTRODUCTION = `# Command-line reference
      To update it, run: npx vitest run test/cli/cli-page.test.ts -u -->
 
 This page lists every \`samsa\` command and its options. \`samsa COMMAND --help\` prints the same
-information, and \`samsa --version\` prints the version.
+information, and \`samsa --version\` prints the version. Many spellings of other Kafka tools work as [aliases](#aliases).
 
 If the description of an option starts with the name of an action, such as "create:", the option
 applies only to that action. Other actions reject it.

@@ -121,6 +121,27 @@ test('--offset, --last and --since select where each partition starts', async ()
   expect(await linesOf('consume times --since 10m')).toEqual(['new'])
 })
 
+test('consume says if an open transaction holds records back', async () => {
+  await run(harness, 'produce held', 'before\n')
+  const client = await clientOf(harness)
+  const open = async () => {
+    const producer = await TransactionalProducer.open({ client, transactionalId: 'open' })
+    const record = { key: null, value: Buffer.from('open'), timestamp: 1, partition: 0 }
+    await new Promise((resolve) => producer.send('held', record, resolve))
+    return producer
+  }
+  const producer = await passing(harness, open())
+  const read = (options = '') => run(harness, `consume held --from-beginning${options}`)
+  const error = expect.stringMatching(/^An open transaction holds back records of held.*\n$/)
+  expect(await read()).toMatchObject({ code: 0, error, out: expect.not.stringContaining('open') })
+  expect(await read(' --no-committed')).toMatchObject({
+    error: '',
+    out: expect.stringContaining('open'),
+  })
+  await passing(harness, producer.abort())
+  expect(await read()).toEqual({ code: 0, out: 'before\n', error: '' })
+})
+
 test('--last counts records, not transaction markers or aborted records', async () => {
   const client = await clientOf(harness)
   const write = async () => {
@@ -132,7 +153,8 @@ test('--last counts records, not transaction markers or aborted records', async 
     }
   }
   await passing(harness, write())
-  expect(await linesOf('consume t --last 2')).toEqual(['aborted', 'c'])
+  expect(await linesOf('consume t --last 2')).toEqual(['b', 'c'])
+  expect(await linesOf('consume t --last 2 --no-committed')).toEqual(['aborted', 'c'])
   expect(await linesOf('consume t --last 2 --committed')).toEqual(['b', 'c'])
 })
 

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest'
 import { COMMANDS, runCommand } from '../../src/cli/commands.ts'
+import { systemClock } from '../../base/clock.ts'
+import { quoteForShell } from '../../base/shell-words.ts'
+import { memoryNetwork } from '../../src/net/memory-network.ts'
 import { fakeContext } from './fake-context.ts'
 
 test('lists the commands when run without arguments', async () => {
@@ -102,15 +105,32 @@ test('the help of every command and tool fits into 80 columns', async () => {
   }
 })
 
-test('samsa config names the command that asks a broker which is running here', async () => {
+test('samsa config says that it could not ask a broker which is running here', async () => {
   const context = fakeContext()
   context.addFile('/samsa-data/meta.properties', 'version=1\ncluster.id=a\nnode.id=1\n')
   await runCommand(context, ['config'])
-  expect(context.printed.error).toBe('')
+  expect(context.printed.out).toContain('\n# These are the values of the next start.\n')
   await context.fs.lock('/samsa-data')
-  await runCommand(context, ['config', '--set', 'num.partitions=2'])
-  await runCommand(context, ['config', '--json'])
-  expect(context.printed.error).toBe('')
-  expect(await runCommand(context, ['config'])).toBe(0)
-  expect(context.printed.error).toContain('bin/samsa kafka configs --describe')
+  const clock = systemClock()
+  const beside = fakeContext({ fs: context.fs, clock, network: async () => memoryNetwork(clock) })
+  expect(await runCommand(beside, ['config'])).toBe(0)
+  expect(beside.printed.out).toMatch(/next start. To ask the broker .* 'samsa kafka configs'/)
+})
+
+test.each([
+  'start --data-dir=~/kafka',
+  'start --set log.dirs=~/kafka',
+  'cluster start -d ~/kafka',
+  'stop -d ~/kafka',
+])('samsa %s rejects the ~', async (line) => {
+  const context = fakeContext()
+  expect(await runCommand(context, line.split(' '))).toBe(2)
+  expect(context.printed.error).toContain('the ~ was not replaced')
+})
+
+test('a folder named ~ that exists is used, and quoted in printed commands', async () => {
+  const context = fakeContext()
+  context.addFile('~/kafka/samsa.log', 'line\n')
+  expect(await runCommand(context, ['logs', '--data-dir=~/kafka'])).toBe(0)
+  expect(quoteForShell('linux', '~/kafka')).toBe("'~/kafka'")
 })

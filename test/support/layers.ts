@@ -309,13 +309,13 @@ export const COMMAND_IMPORTS = [
   'completion -> kafka-tools',
   'compose -> rest-proxy',
   'compose -> schema-registry',
+  'config -> start',
   'groups -> kafka-tools',
   'kafka-home -> kafka-tools',
   'kafka-home -> start',
   'kafka-tools -> log',
   'mirror -> start',
   'run -> kafka-tools',
-  'spellings -> kafka-tools',
   'start -> background',
 ]
 

@@ -2,12 +2,12 @@
 // names, so that a list of 10,000 topics appears immediately.
 import { maxOf } from '../../../base/arrays.ts'
 import { Backoff } from '../../../base/retry.ts'
-import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../client/admin.ts'
 import { describeTopicConfigs } from '../../client/configs.ts'
+import { deleteAllRecords } from '../../client/delete-all-records.ts'
 import {
   type Client,
   EARLIEST,
@@ -222,8 +222,6 @@ export async function deleteTopic(
     throw kafkaFailure('The topic was not deleted', errorCode, errorMessage)
 }
 
-const TO_HIGH_WATERMARK = -1
-
 /** Deletes all records of a topic. New records continue from the current end offsets. */
 export async function emptyTopic(
   session: ClusterSession,
@@ -232,18 +230,9 @@ export async function emptyTopic(
   const client = await session.client()
   const { leaderless } = await readablePartitions(client, name, null)
   if (leaderless.length > 0) throw noLeaderError(name, leaderless)
-  const { partitions } = await client.topic(name)
-  const leaders = new Set(partitions.map(({ leaderId }) => leaderId))
-  for (const to of leaders) {
-    const led = partitions.filter(({ leaderId }) => leaderId === to)
-    const requested = led.map(({ partitionIndex }) => {
-      return { partitionIndex, offset: TO_HIGH_WATERMARK }
-    })
-    const draft = { topics: [{ name, partitions: requested }], timeoutMs: client.requestTimeoutMs }
-    const response = await client.send(DeleteRecords, draft, { to })
-    const failed = response.topics[0]?.partitions.find(({ errorCode }) => errorCode !== errors.NONE)
-    if (failed === undefined) continue
-    const what = `The records of partition ${failed.partitionIndex} were not deleted`
+  const failed = await deleteAllRecords(client, name)
+  if (failed !== undefined) {
+    const what = `The records of partition ${failed.partition} were not deleted`
     throw kafkaFailure(what, failed.errorCode, null)
   }
 }

@@ -3,6 +3,7 @@
 import { isSamePath, join } from '../../../storage/fs/path.ts'
 import { logDirectoryIn } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import type { Advice } from '../shared/alias.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
 import { projectDirectory } from '../shared/project-broker.ts'
@@ -15,6 +16,11 @@ export const DIRECTORY_OPTION = {
     doc: "Select the background broker by its data directory (default: the project's samsa-data)",
   },
 } as const
+
+export const BY_ADDRESS: Advice = {
+        typed: '-p|--port|-b|--bootstrap-server',
+        advice: 'Select a background broker by its data directory, with --data-dir DIR.',
+      }
 
 /**
  * Returns the directory of --data-dir, or else that of the project. Throws

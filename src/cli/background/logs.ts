@@ -23,6 +23,13 @@ export const logsDeclaration = {
     },
   },
   examples: ['samsa logs', 'samsa logs --tail 20 --follow'],
+  aliases: {
+    options: [
+      { typed: '-n|--tail all', means: '' },
+      { typed: '-t|--timestamps', means: '' },
+      { typed: '--since|--until', advice: 'Limit the output with --tail N.' },
+    ],
+  },
 } as const satisfies CommandDeclaration
 
 const POLL_INTERVAL_MS = 200

@@ -9,7 +9,7 @@ import {
   requestStatus,
   STATUS_TIMEOUT_MS,
 } from '../shared/background-control.ts'
-import { commandFor, DIRECTORY_OPTION, isInUse, selectedDirectory } from './directory.ts'
+import { BY_ADDRESS, commandFor, DIRECTORY_OPTION, isInUse, selectedDirectory } from './directory.ts'
 import { logPath } from '../shared/background-log.ts'
 import { hintAtCluster } from '../shared/project-broker.ts'
 
@@ -24,6 +24,10 @@ export const statusDeclaration = {
     json: { type: 'boolean', doc: 'Print one JSON object' },
   },
   examples: ['samsa status', 'samsa status --data-dir /tmp/kafka --json'],
+  aliases: {
+    commands: [{ typed: 'ps', means: '' }],
+    options: [{ typed: '-a|--all', means: '' }, { typed: '--format json', means: '--json' }, BY_ADDRESS],
+  },
 } as const satisfies CommandDeclaration
 
 /** `foreground` means that a process without a control socket has locked the directory. */

@@ -5,8 +5,10 @@ import type { CommandContext } from '../shared/context.ts'
 import { hasSignals, isAlive } from '../../platform/signals.ts'
 import { ControlTimeout } from '../process/control-channel.ts'
 import { requestStop, STOP_TIMEOUT_MS, type StopResult } from '../shared/background-control.ts'
-import { commandFor, DIRECTORY_OPTION, isInUse, selectedDirectory } from './directory.ts'
+import { BY_ADDRESS, commandFor, DIRECTORY_OPTION, isInUse, selectedDirectory } from './directory.ts'
 import { hintAtCluster } from '../shared/project-broker.ts'
+
+const DELETE_DATA = "To delete the data, run 'samsa stop' and remove the folder samsa-data."
 
 export const stopDeclaration = {
   name: 'stop',
@@ -16,6 +18,14 @@ export const stopDeclaration = {
   operands: [],
   options: DIRECTORY_OPTION,
   examples: ['samsa stop', 'samsa stop --data-dir /tmp/kafka'],
+  aliases: {
+    commands: [
+      { typed: 'down', means: '' },
+      { typed: 'kill|shutdown|kafka-server-stop|kafka-server-stop.sh', advice: "Use 'samsa stop'." },
+      { typed: 'purge|prune|clean', advice: DELETE_DATA },
+    ],
+    options: [{ typed: '-v|--volumes', advice: DELETE_DATA }, BY_ADDRESS],
+  },
 } as const satisfies CommandDeclaration
 
 const POLL_INTERVAL_MS = 20

@@ -14,6 +14,7 @@ import type { CommandContext } from '../shared/context.ts'
 import { warnOfIgnoredVariables } from '../shared/ignored-variables.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { LIKE_OPTION, likeSettings } from '../shared/like-option.ts'
+import { CLUSTER_ALIASES } from './aliases.ts'
 import type { Command } from './control.ts'
 import { type LauncherStatus, executeCommand } from './launcher.ts'
 import { launch } from './start.ts'
@@ -161,6 +162,7 @@ export const clusterDeclaration = {
     'samsa cluster restart 2',
     `samsa cluster hand-over --to /opt/kafka_2.13-${KAFKA_VERSION}`,
   ],
+  aliases: CLUSTER_ALIASES,
 } as const satisfies CommandDeclaration
 
 type Options = Arguments<typeof clusterDeclaration>['options']

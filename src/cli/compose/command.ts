@@ -71,6 +71,14 @@ export const composeDeclaration = {
     'samsa compose -f compose.yaml -f compose.dev.yaml',
     'samsa compose --replace events --keep schema-registry',
   ],
+  aliases: {
+    commands: [
+      {
+        typed: 'compose up|down|ps|logs|start|stop|restart|exec',
+        advice: "'samsa compose' only writes an override file, so use 'docker compose' after it.",
+      },
+    ],
+  },
 } as const satisfies CommandDeclaration
 
 export async function compose(

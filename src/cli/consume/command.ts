@@ -13,7 +13,9 @@ import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { integerOption } from '../shared/option-values.ts'
 import { READING_OPTIONS, recordReader } from '../shared/record-schemas.ts'
 import { stopSignalWithHint } from '../shared/signal-exit.ts'
+import { CONSUME_ALIASES } from './aliases.ts'
 import { FILTER_OPTIONS, parseFilter } from './filter.ts'
+import { noteOpenTransactions } from './open-transactions.ts'
 import { followTopics, readInGroup } from './poll.ts'
 import { Printer } from './printer.ts'
 import {
@@ -82,7 +84,11 @@ export const consumeDeclaration = {
     },
     committed: {
       type: 'boolean',
-      doc: 'Skip records of open and aborted transactions (read_committed)',
+      doc: 'Skip records of open and aborted transactions (read_committed), which is the default',
+    },
+    'no-committed': {
+      type: 'boolean',
+      doc: 'Also print the records of open and aborted transactions (read_uncommitted)',
     },
     partition: {
       type: 'string',
@@ -106,6 +112,7 @@ export const consumeDeclaration = {
     'samsa consume orders --group billing --from-beginning',
     'samsa consume orders --schema-registry http://localhost:8081',
   ],
+  aliases: CONSUME_ALIASES,
 } as const satisfies CommandDeclaration
 
 type Options = Arguments<typeof consumeDeclaration>['options']
@@ -122,7 +129,10 @@ export async function consume(context: CommandContext, words: readonly string[])
     partition: integerOption('--partition', options.partition),
   }
   const max = integerOption('--max', options.max) ?? Infinity
-  const { json, 'key-separator': keySeparator, group, wait, committed } = options
+  const { json, 'key-separator': keySeparator, group, wait } = options
+  const committed = !options['no-committed']
+  if (options.committed && !committed)
+    throw usageFailure('Cannot use --committed with --no-committed.')
   const template = options.format === undefined ? undefined : parseTemplate(options.format)
   const showsKeys = json || keySeparator !== undefined
   if (template !== undefined && showsKeys) {
@@ -146,7 +156,11 @@ export async function consume(context: CommandContext, words: readonly string[])
   return withClient(connected, options['bootstrap-server'], async (client) => {
     const reading = { context, client, printer, selection, start, follow, wait, committed, signal }
     try {
-      await readTopics(reading, group)
+      const topics = await selectTopics(reading)
+      // The lookup runs beside the read, so that it does not delay the start at the end offsets.
+      const noting = committed && !signal.aborted && noteOpenTransactions(reading, topics)
+      await readTopics(reading, topics, group)
+      if (!follow && !signal.aborted) await noting
     } finally {
       printer.cancelExplanation()
       filter?.cancelExplanation()
@@ -164,17 +178,11 @@ async function withOwnRegistry(context: CommandContext, options: Options) {
 }
 
 /**
- * Throws StartFailure with a hint if the name looks like a layout, a pattern or a list, for which
+ * Throws StartFailure with a hint if the name looks like a pattern or a list, for which
  * the broker would only report an invalid name. The exit code is 1, as for any other topic name
  * that the broker rejects.
  */
 function checkTopicName(name: string): void {
-  if (/%[a-z]/i.test(name)) {
-    throw new StartFailure(
-      `Invalid topic name '${name}'. For a layout, pass --format, because -f means --follow.`,
-      1,
-    )
-  }
   if (/[*?+|^$()[\]{}\\]/.test(name)) {
     throw new StartFailure(
       `Invalid topic name '${name}'. To select topics by pattern, pass --regex with a regular ` +
@@ -209,9 +217,12 @@ function checkGroupOptions(options: Options): void {
   )
 }
 
-async function readTopics(reading: ConsumeRun, group: string | undefined): Promise<void> {
+async function readTopics(
+  reading: ConsumeRun,
+  topics: readonly SelectedTopic[],
+  group: string | undefined,
+): Promise<void> {
   const { printer, selection, start, follow, signal } = reading
-  const topics = await selectTopics(reading)
   if (signal.aborted) return
   if (group !== undefined) return readInGroup(reading, topics, group)
   if (topics.some((topic) => topic.start === 'latest')) {

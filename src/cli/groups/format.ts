@@ -11,12 +11,12 @@ export function formatList(reports: readonly GroupReport[]): string[] {
   const hasStatus = reports.some(({ status }) => status !== undefined)
   return tableOf(
     ['GROUP', 'TYPE', 'STATE', 'MEMBERS', 'LAG', ...(hasStatus ? ['STATUS'] : [])],
-    reports.map(({ group, type, state, members, lag, status }) => [
+    reports.map(({ group, type, state, members, lag, partitions, status }) => [
       group,
       type,
       state,
       members.length,
-      lag,
+      lagText({ lag, partitions }),
       ...(hasStatus ? [status?.title ?? null] : []),
     ]),
   )
@@ -46,7 +46,7 @@ export function formatGroup(report: GroupReport): string[] {
       `  client ${clientId}  host ${host}  partitions ${assigned.join(' ') || 'none'}`,
     ].map(printable)
   })
-  const summary = `${group}  ${type} group  ${state}  lag ${lag ?? '-'}  coordinator ${coordinator}`
+  const summary = `${group}  ${type} group  ${state}  lag ${lagText({ lag, partitions })}  coordinator ${coordinator}`
   const status = report.status === undefined ? [] : wrapText(printable(report.status.message))
   return paragraphs([[printable(summary), ...status], offsets, memberLines])
 }
@@ -64,6 +64,13 @@ export function formatReset(
   const unchanged = isOneOfSeveral ? `${group} was not changed` : 'nothing was changed'
   const outcome = dryRun ? `dry run: ${unchanged}` : `reset the offsets of ${group}`
   return paragraphs([changes, [printable(outcome)]])
+}
+
+/** A plus marks a sum that lacks a partition whose end offset is unknown. */
+function lagText({ lag, partitions }: Pick<GroupReport, 'lag' | 'partitions'>): string {
+  if (lag === null) return '-'
+  const isPartial = partitions.some((row) => row.offset !== null && row.endOffset === null)
+  return isPartial ? `${lag}+` : String(lag)
 }
 
 /** Joins blocks of lines with a blank line between them. */

@@ -148,7 +148,6 @@ export async function planReset(
   }
   if (changes.length === 0) throw new StartFailure(`Group ${group} has no offsets to shift.`)
   if (target.to === 'shift') warnOfShift(context, report!, changes, target.by)
-  noteInternalTopics(context, group, [...byTopic(changes).keys()])
   if (report === undefined) {
     context.error(
       `Group ${printable(group)} does not exist. The reset creates it as a consumer group.\n`,
@@ -184,17 +183,8 @@ function warnOfShift(
 }
 
 /** The broker knows internal topics only for the streams protocol, so this goes by their names. */
-function noteInternalTopics(context: CommandContext, group: string, topics: string[]): void {
-  const internal = topics.filter(
-    (one) => one.startsWith(`${group}-`) && /-(repartition|subscription-.+-topic)$/i.test(one),
-  )
-  if (internal.length === 0) return
-  context.error(
-    'The reset includes what seem to be internal topics of a streams application:\n' +
-      `${printable(internal.join(', '))}\n` +
-      'Rewinding them repeats their records. To reset only the input, pass --topic.\n' +
-      'No reset clears the state. To recompute the results, use a new application ID.\n',
-  )
+function isRepartitionTopic(group: string, topic: string): boolean {
+  return topic.startsWith(`${group}-`) && /-(repartition|subscription-.+-topic)$/i.test(topic)
 }
 
 export const STOP_CONSUMERS =
@@ -206,11 +196,11 @@ async function defaultScopes(
   report: GroupReport | undefined,
 ): Promise<TopicScope[]> {
   if (report === undefined) throw unknownGroup(client, group, ', or pass --topic to create it')
-  // For a streams group, reset only the input topics. Rewinding a repartition topic too would make
-  // the application process its records twice.
+  // For a streams application, reset only the input topics. Rewinding a repartition topic too
+  // would make it process its records twice.
   const inputs = report.type === 'streams' ? await inputOffsets(client, group) : undefined
   const names = [...byTopic(report.partitions.filter(({ offset }) => offset !== null)).keys()]
-  const topics = names.filter((topic) => inputs?.has(topic) ?? true)
+  const topics = names.filter((topic) => inputs?.has(topic) ?? !isRepartitionTopic(group, topic))
   if (topics.length > 0) return topics.map((topic) => ({ topic }))
   throw new StartFailure(`Group ${group} has no offsets. Select the topics to reset with --topic.`)
 }

@@ -13,20 +13,20 @@ import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connectio
 import type { CommandContext } from '../shared/context.ts'
 import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { shellWord } from '../shared/hints.ts'
-import { isLikeFile } from '../shared/misplaced-words.ts'
 import { pairOption } from '../shared/option-values.ts'
-import { schemaWriters, WRITING_OPTIONS } from '../shared/record-schemas.ts'
+import { WRITING_OPTIONS } from '../shared/record-schemas.ts'
 import { sendInput } from '../shared/send-input.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
+import { PRODUCE_ALIASES } from './aliases.ts'
 import { DeferredStop } from './deferred-stop.ts'
+import { Encoders } from './encoders.ts'
 import { fileRecords } from './file-input.ts'
 import { FORMAT_OPTIONS, formOf } from './form-options.ts'
 import { GENERATE_OPTIONS, generationOf } from './generate-options.ts'
-import { checkKey, warnOfKeyAsSeparator, withFixedKey } from './fixed-key.ts'
+import { checkKey, withFixedKey } from './fixed-key.ts'
 import { generatedRecords, readKeys } from './generated-input.ts'
 import { lineRecords } from './line-input.ts'
 import { warnOfOldTimestamps } from './old-timestamps.ts'
-import { subjectWriters } from './own-subject.ts'
 import { type InputRecord, Sender } from './sender.ts'
 import { sizeLimitOf } from './size-limit.ts'
 
@@ -43,7 +43,7 @@ export const produceDeclaration = {
       value: 'TEXT',
       doc:
         'Split each line into key and value at the first occurrence of TEXT. A line without ' +
-        'TEXT has no key. Write a tab as tab',
+        'TEXT has no key. Write a tab as tab. The short form does not take a word',
     },
     header: {
       type: 'string',
@@ -91,10 +91,11 @@ export const produceDeclaration = {
     'echo paid | samsa produce orders --key ann',
     'samsa produce orders -k : < orders.txt',
     'samsa produce customers --format table --key-field id < customers.csv',
-    'samsa consume orders --from-beginning --committed --json |\n    samsa produce copy --json',
+    'samsa consume orders --from-beginning --json |\n    samsa produce copy --json',
     'samsa produce orders --schema-registry localhost:8081 < orders.jsonl',
     'samsa produce orders --schema-registry localhost:8081 --generate 100',
   ],
+  aliases: PRODUCE_ALIASES,
 } as const satisfies CommandDeclaration
 
 /** kcat takes files after the topic. Parsing them allows a better error message. */
@@ -112,7 +113,6 @@ export async function produce(context: CommandContext, words: readonly string[])
     throw usageFailure('Cannot use --key-separator with --json. Put the key in the "key" field.')
   }
   checkKey(options)
-  warnOfKeyAsSeparator(context, separator)
   const generation = generationOf(context, options)
   const form = generation ? undefined : formOf(options)
   const readsLines = (generation ?? form) === undefined
@@ -131,10 +131,8 @@ export async function produce(context: CommandContext, words: readonly string[])
     withCommandConfig(context, options['command-config']),
     options['bootstrap-server'],
     async (client: Client) => {
-      const writers = await (impliedRegistry === undefined
-        ? schemaWriters(context, options, topic)
-        : subjectWriters(context, impliedRegistry, topic))
-      const encoders = { writers, isImplied: impliedRegistry !== undefined }
+      const encoders = await Encoders.open(context, { topic, options, impliedRegistry })
+      const { writers } = encoders
       const applyOptions = withFixedKey(placeRecord, options.key, writers)
       // The limit applies after compression.
       const lookUpSizeLimit = async () =>
@@ -231,7 +229,8 @@ function compressionOf(text: string | undefined): CompressionType {
 function unexpectedArgument(options: Options, topic: string, argument: string): Error {
   const bootstrap = bootstrapOf(options['bootstrap-server'])
   const target = { bootstrap, commandConfig: options['command-config'] }
-  const isFile = isLikeFile(argument)
+  // A word with a file name extension or a path separator is probably a file, and not a value.
+  const isFile = /\.[a-z]+$|[\\/]/i.test(argument) && !/[\s{]/.test(argument)
   // A JSON file is often indented, and would be split into fragments.
   const format = isFile && /\.json$/i.test(argument) ? ['--format', 'values'] : []
   const command = printedCommand(target, 'produce', topic, ...format)

@@ -10,14 +10,14 @@ import type { RecordForm } from '../../addons/record-files/form.ts'
 import { MAX_UNCHECKED_VALUES } from '../../addons/record-files/values.ts'
 import type { FileRecord } from '../../addons/record-files/file-record.ts'
 import { fileReader, type InputState } from '../../addons/record-files/record-file.ts'
-import type { ProducerRecord } from '../../client/index.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { MAX_LINE_BYTES } from '../shared/lines.ts'
+import { type ReadRecord, resolvedBatches } from './deferred-records.ts'
 import type { DeferredStop } from './deferred-stop.ts'
+import type { Encoders } from './encoders.ts'
 import { optionsAdvice } from './form-options.ts'
 import { encodedRecord } from './json-input.ts'
-import { type Encoders, writersForField } from './own-subject.ts'
 import type { InputRecord } from './sender.ts'
 import { timedChunks } from './slow-input.ts'
 
@@ -56,7 +56,7 @@ export async function* fileRecords(
     chunk: Uint8Array,
     isLast: boolean,
     state: InputState,
-  ): Generator<InputRecord> {
+  ): Generator<ReadRecord> {
     const nowMs = context.clock.now()
     try {
       const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
@@ -85,25 +85,25 @@ export async function* fileRecords(
       bytesSinceRecord += chunk.length
       // Only a large item is worth the requests.
       if (bytesSinceRecord > MAX_UNCHECKED_VALUES) sizeLimit ??= await lookUpSizeLimit()
-      yield recordsIn(chunk, false, isSlow ? 'slow' : 'flowing')
+      yield* resolvedBatches(recordsIn(chunk, false, isSlow ? 'slow' : 'flowing'))
       stop.defer()
     }
   } finally {
     notice?.cancel()
   }
-  yield recordsIn(new Uint8Array(), true, stop.signal === undefined ? 'flowing' : 'interrupted')
+  const state = stop.signal === undefined ? 'flowing' : 'interrupted'
+  yield* resolvedBatches(recordsIn(new Uint8Array(), true, state))
 }
 
 function convert(
   entry: FileRecord | ImportFormatError,
   nowMs: number,
   encoders: Encoders,
-): ProducerRecord | Error {
+): ReadRecord['record'] {
   if (entry instanceof ImportFormatError) return new Error(importErrorText(entry))
   const timestamp = entry.timestamp + (entry.isRelative ? nowMs : 0)
   if (timestamp < 0) return new Error(`${negativeTimeMessage('The relative time')}.`)
-  const writers = writersForField(encoders, entry.value)
-  return encodedRecord(entry, { timestamp, writers, isText: entry.isText })
+  return encodedRecord(entry, { timestamp, encoders, isText: entry.isText })
 }
 
 function waitingNotice({ format }: RecordForm): string {

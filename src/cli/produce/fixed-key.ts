@@ -1,9 +1,6 @@
 // `samsa produce --key` gives every record the same key.
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { ProducerRecord } from '../../client/index.ts'
-import type { CommandContext } from '../shared/context.ts'
-import { WORD_SEPARATOR } from '../shared/misplaced-words.ts'
-import { notice } from '../shared/notice.ts'
 import { encodedLine, type SchemaWriters } from '../shared/record-schemas.ts'
 
 const KEY_SOURCES = ['key-separator', 'json', 'key-field', 'generate'] as const
@@ -24,17 +21,6 @@ export function checkKey(options: Options): void {
   if (!['lines', 'values', 'table', 'avro'].includes(format)) {
     throw usageFailure(`Cannot use --key with --format ${format}, whose records have their keys.`)
   }
-}
-
-/** In kcat, rpk and kafkactl, -k takes the key. */
-export function warnOfKeyAsSeparator(context: CommandContext, separator = ''): void {
-  if (!WORD_SEPARATOR.test(separator)) return
-  context.error(
-    notice(
-      `The key separator is '${separator}', so each line is split there. To give every record ` +
-        'this key, pass --key instead of -k.',
-    ),
-  )
 }
 
 /** Extends `change` to set the key, which is encoded if keys have a schema. Throws StartFailure. */

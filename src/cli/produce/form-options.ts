@@ -45,7 +45,8 @@ export function formOf(options: Options & { readonly json: boolean }): RecordFor
       (name) => options[name as keyof Options] !== undefined,
     )
     if (stray === undefined) return undefined
-    throw usageFailure(`--${stray} requires --format, such as --format table, values or lines.`)
+    const keys = stray === 'separator' ? ' To split lines into key and value, pass -k.' : ''
+    throw usageFailure(`--${stray} requires --format, such as --format table, values or lines.${keys}`)
   }
   if (options.json) throw usageFailure('Cannot use --json with --format. Remove --json.')
   return parseForm(

@@ -1,5 +1,4 @@
 // The options of `samsa produce --generate`.
-import { printableLines } from '../../../base/printable.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { Arguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -93,10 +92,10 @@ export function generationOf(context: CommandContext, options: Options): Generat
     const pairs = options[option].map((text) => pairOption(`--${option}`, text, 'FIELD=VALUE'))
     for (const { name, value } of pairs) {
       if (!SEVERAL_PAIRS.test(value)) continue
-      const warning =
-        `The field ${name} gets the whole text '${value}'. ` +
-        `To set several fields, repeat --${option}.`
-      context.error(`samsa: ${printableLines(warning)}\n`)
+      throw usageFailure(
+        `The field ${name} would get the whole text '${value}'. To set several fields, repeat ` +
+          `--${option}. To set this text, write it as a JSON string, in double quotes.`,
+      )
     }
     return new Map(pairs.map(({ name, value }) => [name, value]))
   }

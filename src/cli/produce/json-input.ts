@@ -1,5 +1,6 @@
 // Converts the lines of `samsa produce --json` to records.
 import { isUtf8 } from 'node:buffer'
+import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { membersOf } from '../../../base/exact-json.ts'
 import { negativeTimeMessage } from '../../addons/record-files/fields.ts'
@@ -10,7 +11,9 @@ import { likelyForm } from '../../addons/record-files/own-format.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import { isRecordJsonError, type ParsedField, parseRecordJson } from '../../client/record-json.ts'
 import { parseSignedTime, TIME_FORMS } from '../shared/option-values.ts'
-import { isSchemaError, type SchemaWriters } from '../shared/record-schemas.ts'
+import { isSchemaError } from '../shared/record-schemas.ts'
+import type { ReadRecord } from './deferred-records.ts'
+import type { Encoders } from './encoders.ts'
 import { optionsAdvice } from './form-options.ts'
 
 /**
@@ -19,10 +22,9 @@ import { optionsAdvice } from './form-options.ts'
  */
 export function jsonRecord(
   line: Uint8Array,
-  writers: SchemaWriters | undefined,
+  encoders: Encoders,
   clock: Clock,
-  warn: (message: string) => void,
-): ProducerRecord | Error | undefined {
+): ReadRecord['record'] {
   if (!isUtf8(line)) {
     return new Error('The line is not valid UTF-8. Write binary data as {"base64": "..."}.')
   }
@@ -49,13 +51,7 @@ export function jsonRecord(
     )
   }
   if (typeof given === 'string' && timestamp < 0) return new Error(`${negativeTimeMessage(given)}.`)
-  for (const part of ['key', 'value'] as const) {
-    const { type, name } = (record[part].schema ?? {}) as Record<string, unknown>
-    const message = writers?.[part]?.message
-    if (type === 'PROTOBUF' && typeof name === 'string' && message && name !== message)
-      warn(`A ${part} has the type ${name}, but every ${part} is written as ${message}.`)
-  }
-  return encodedRecord(record, { timestamp, writers, isText: false })
+  return encodedRecord(record, { timestamp, encoders, isText: false })
 }
 
 /** Recognizes another tool's export that is one JSON array on a single line. */
@@ -64,20 +60,30 @@ function exportedArrayForm(text: string, message: string): RecordForm | undefine
   return likelyForm(membersOf(text.trim())[0]!.text, message)
 }
 
+type Fields = Pick<FileRecord, 'key' | 'value' | 'headers'> & {
+  readonly partition?: number | null | undefined
+}
+
 interface Encoding {
   readonly timestamp: number
-  readonly writers: SchemaWriters | undefined
+  readonly encoders: Encoders
   /** Whether a string may hold the JSON that is to be encoded. */
   readonly isText: boolean
 }
 
 /** Encodes the key and the value, each only if it has a schema. */
-export function encodedRecord(
-  record: Pick<FileRecord, 'key' | 'value' | 'headers'> & {
-    readonly partition?: number | null | undefined
-  },
-  encoding: Encoding,
-): ProducerRecord | Error {
+export function encodedRecord(record: Fields, encoding: Encoding): ReadRecord['record'] {
+  const { encoders } = encoding
+  const isUnknown = (part: 'key' | 'value'): boolean =>
+    encoders.forField(part, record[part]) === 'unknown'
+  if (!isUnknown('key') && !isUnknown('value')) return withEncodedFields(record, encoding)
+  return async () => {
+    await encoders.lookUp(record)
+    return withEncodedFields(record, encoding)
+  }
+}
+
+function withEncodedFields(record: Fields, encoding: Encoding): ProducerRecord | Error {
   const { partition = null } = record
   const { timestamp } = encoding
   const key = encodeField('key', record.key, encoding)
@@ -97,14 +103,15 @@ export function encodedRecord(
 function encodeField(
   name: 'key' | 'value',
   field: ParsedField,
-  { writers, isText }: Encoding,
+  { encoders, isText }: Encoding,
 ): Uint8Array | null | string {
-  const writer = writers?.[name]
+  const writer = encoders.forField(name, field)
+  assert(writer !== 'unknown', 'the schema has been looked up')
+  if (writer !== undefined && !('encode' in writer)) return writer.message
   if (writer === undefined && field.isDecoded) {
-    const options = `--schema-registry URL${name === 'key' ? ' and --key-schema latest' : ''}`
     return (
       `The record's ${name} was decoded to JSON by 'samsa consume' and must be encoded again. ` +
-      `Pass ${options}, or run 'samsa consume' without ` +
+      "Pass --schema-registry URL, or run 'samsa consume' without " +
       '--schema-registry to copy the original bytes.'
     )
   }

@@ -59,6 +59,9 @@ export const readyDeclaration = {
     },
   },
   examples: ['samsa ready --wait 30 && npm test'],
+  aliases: {
+    commands: [{ typed: 'health|healthcheck|ping|wait', advice: "Use the command 'ready'." }],
+  },
 } as const satisfies CommandDeclaration
 
 export async function ready(context: CommandContext, words: readonly string[]): Promise<number> {

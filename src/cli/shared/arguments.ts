@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util'
 import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
 import { likelyTypo } from '../../../base/nearest.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
+import type { Aliases } from './alias.ts'
 
 export { wrapText }
 
@@ -32,6 +33,8 @@ export interface CommandDeclaration {
   readonly options: Readonly<Record<string, OptionDeclaration>>
   /** Example command lines for the help. */
   readonly examples?: readonly string[]
+  /** Other tools' spellings, which the help does not show. */
+  readonly aliases?: Aliases
 }
 
 type OptionValue<O extends OptionDeclaration> = O extends { multiple: true }
@@ -64,6 +67,12 @@ export function parseArguments<D extends CommandDeclaration>(
   }
   checkOperands(declaration, operands)
   return { options: values as Arguments<D>['options'], operands }
+}
+
+/** Returns the words that the command takes as its first operand, if it has actions. */
+export function actionsOf({ actions, operands }: CommandDeclaration): string[] {
+  if (actions) return Object.keys(actions).map((action) => action.split(' ')[0]!)
+  return /^\[?([a-z-]+(?:\|[a-z-]+)+)\]?$/.exec(operands[0] ?? '')?.[1]!.split('|') ?? []
 }
 
 export function tokensOf({ options }: CommandDeclaration, words: readonly string[]) {

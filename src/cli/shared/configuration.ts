@@ -4,6 +4,7 @@ import { imageFiles, withImageSecurity } from '../../config/image-security.ts'
 import { type BrokerConfig, type ConfigInput, loadConfig } from '../../config/load.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import { type CommandContext, readText } from './context.ts'
+import { rejectUnexpandedHome } from './home-folder.ts'
 
 export const CONFIGURATION_OPTIONS = {
   port: {
@@ -62,7 +63,7 @@ export function loadConfiguration(
     }
     set.push(`log.dirs=${directory}`)
   }
-  return loadConfig({
+  const config = loadConfig({
     environment: environmentOf(context),
     overrides: options.override ?? [],
     set,
@@ -73,6 +74,8 @@ export function loadConfiguration(
     ...(file === undefined ? {} : { file: { name: file, text: readText(context, file) } }),
     ...(options.port === undefined ? {} : { port: portNumber('--port', options.port) }),
   })
+  for (const path of config.logDirectories) rejectUnexpandedHome(context, 'log.dirs', path)
+  return config
 }
 
 /**

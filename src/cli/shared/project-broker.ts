@@ -34,11 +34,21 @@ export function projectDirectory(context: CommandContext): string {
  * StartFailure if one is running and does not respond.
  */
 export async function projectBroker(context: CommandContext): Promise<ProjectBroker | undefined> {
-  const directory = projectDirectory(context)
+  const inDataDirectory = await brokerIn(context, projectDirectory(context))
+  if (inDataDirectory !== undefined && inDataDirectory.state !== 'foreground')
+    return inDataDirectory
+  return (
+    (await cluster(context, join(projectFolder(context), CLUSTER_DIRECTORY))) ?? inDataDirectory
+  )
+}
+
+/** Like `projectBroker`, for one directory. */
+export async function brokerIn(
+  context: CommandContext,
+  directory: string,
+): Promise<ProjectBroker | undefined> {
   return (
     (await backgroundBroker(context, directory)) ??
-    (await cluster(context, join(projectFolder(context), CLUSTER_DIRECTORY))) ??
-    // `samsa cluster start --data-dir` converts a broker's directory.
     (await cluster(context, directory)) ??
     (await foregroundBroker(context, directory))
   )
@@ -65,8 +75,7 @@ function projectFolder(context: CommandContext): string {
   return folder
 }
 
-/** Like `projectBroker`, for the background broker of one directory. */
-export async function backgroundBroker(
+async function backgroundBroker(
   context: CommandContext,
   directory: string,
 ): Promise<ProjectBroker | undefined> {

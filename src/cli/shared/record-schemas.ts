@@ -143,8 +143,7 @@ export async function recordReader(
       return { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }
     } catch (error) {
       if (!isSchemaError(error) || (error.status ?? 404) !== 404) throw asFailure(error)
-      // Not an error, because a numeric key often looks like it starts with a schema ID.
-      // So may a binary value, unless the user has said that values have a schema.
+      // A numeric key often seems to start with a schema ID, and so may a value without a schema.
       if ((part === 'key' || options.isImplied) && error.status === 404) return undefined
       exitCode = EXIT_FAILURE
       const what = `the ${part} at offset ${record.offset} of partition ${record.partition}`
@@ -208,8 +207,6 @@ function plainReader(context: CommandContext, filter: RecordFilter | undefined):
 }
 
 interface SchemaWriter extends Pick<RecordCodec, 'encode'> {
-  /** The full name of the Protobuf message, for a schema from a registry. */
-  readonly message?: string
   readonly recordType: () => RecordType
   /** Returns the types of the schema's fields. Undefined for a Protobuf descriptor file. */
   readonly columnTypes?: (() => ReadonlyMap<string, ColumnType>) | undefined
@@ -249,7 +246,6 @@ export async function schemaWriters(
       const type = formats.recordTypeOf(found.schema, message)
       return {
         ...writer,
-        ...(type.type === 'PROTOBUF' && { message: type.message.fullName }),
         recordType: () => type,
         columnTypes: () => columnTypesOf(formats, found.schema, message),
       }

@@ -27,6 +27,7 @@ import {
   withProgramName,
 } from '../shared/hints.ts'
 import { LIKE_OPTION, likeLine, likeSettings } from '../shared/like-option.ts'
+import { START_ALIASES } from './aliases.ts'
 import { findingsObserver } from './findings.ts'
 import { writeClientFiles } from './image-clients.ts'
 import { OtherPorts, type PortEnvironment } from './other-ports.ts'
@@ -177,6 +178,7 @@ export const startDeclaration = {
     'samsa start --schema-registry-port 8081',
     "samsa start --mqtt-port 1883 --route 'vehicles/+/obd => obd key={1}'",
   ],
+  aliases: START_ALIASES,
 } as const satisfies CommandDeclaration
 
 export async function start(

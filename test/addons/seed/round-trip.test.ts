@@ -14,7 +14,7 @@ import { TransactionalProducer } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
 import { seedsOf } from '../../support/seeds.ts'
-import { avro, exportFiles, lines, load, NOW, startTarget } from './harness.ts'
+import { avro, exportFiles, load, NOW, startTarget } from './harness.ts'
 import { type Choose, FORMATS } from './schema-histories.ts'
 
 const GUIDE = readFileSync(new URL('../../../docs/guides/terminal.md', import.meta.url), 'utf8')
@@ -31,23 +31,6 @@ test.each(seedsOf(1, 30, 9))('copies keep the meaning of history %i', async (see
     const failure = await check(history).catch(String)
     expect.soft(failure, check.name).toBeUndefined()
   }
-})
-
-test('produce warns once if it changes the Protobuf message type', async () => {
-  const target = await startTarget({ schemaRegistry: true })
-  await target.apply(
-    await load({
-      'seed.yaml': 'topics: { t: 1 }\nschemas: { t-value: t.proto }',
-      't.proto': 'syntax = "proto3"; message A {} message B {}',
-    }),
-  )
-  const records = ['A', 'B', 'B'].map((name) => ({
-    value: {},
-    valueSchema: { type: 'PROTOBUF', name },
-  }))
-  const line = `t --json --schema-registry ${target.started.registry.url}`
-  const { error } = await run(target, produce, line, lines(records))
-  expect(error.match(/type \w, .* as A/g)).toEqual(['type B, but every value is written as A'])
 })
 
 test('a reverted schema causes a warning until the later version is deleted', async () => {

@@ -118,3 +118,17 @@ fullTest("a command fails if the project's broker does not respond", async () =>
   const { code, error } = await samsa(folder, ['topics'])
   expect([code, error]).toEqual([1, expect.stringContaining('Cannot get the address')])
 })
+
+test('config prints the values of the running broker, and then those of the next start', async () => {
+  const folder = newFolder()
+  const { port } = await started(folder, ['--set', 'num.partitions=3'])
+  const alter = '--alter --entity-type brokers --entity-default --add-config log.retention.ms=77777'
+  await samsa(folder, `kafka configs --bootstrap-server localhost:${port} ${alter}`.split(' '))
+  const stored = 'log.retention.ms=77777  # data directory'
+  const lines = async (...words: string[]) =>
+    (await samsa(folder, ['config', ...words])).out.split('\n')
+  expect(await lines()).toEqual(expect.arrayContaining(['num.partitions=3  # start', stored]))
+  expect(await lines('--set', 'node.id=1')).toContain('num.partitions=1')
+  await samsa(folder, ['stop'])
+  expect(await lines()).toEqual(expect.arrayContaining(['num.partitions=1', stored]))
+})

@@ -123,13 +123,14 @@ test('resets only the input topics of a streams group by default', async () => {
   expect([code, out.includes('g-repartition')]).toEqual([0, false])
 })
 
-test('says that the reset of a classic group includes repartition topics', async () => {
+test('the reset of a classic group includes a repartition topic only with --topic', async () => {
   createTopic(link, 'g-by-key-repartition', { partitions: 1 })
   await run(harness, 'groups reset g --topic t --topic g-by-key-repartition --to-latest')
-  const { out, error } = await run(harness, 'groups reset g --to-earliest')
+  expect((await run(harness, 'groups reset g --to-earliest')).out).toMatch(
+    /^[^-]*-OFFSET.*\n(t .*\n)+\n/,
+  )
+  const { out } = await run(harness, 'groups reset g --to-earliest --topic g-by-key-repartition')
   expect(out).toContain('g-by-key-repartition')
-  expect(error).toMatch(/internal topics.*g-by-key-repartition.*--topic.*new application ID/s)
-  expect((await run(harness, 'groups reset g --to-earliest --topic t')).error).toBe('')
 })
 
 test('describes offsets, lag and members', async () => {

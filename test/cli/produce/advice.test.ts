@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Terminal } from '../spellings/terminal.ts'
+import { Terminal } from '../terminal.ts'
 
 test('a topic that the broker does not create is reported as missing', async () => {
   const terminal = await Terminal.open('auto.create.topics.enable=false')

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
-import { rejection, Terminal } from '../spellings/terminal.ts'
+import { rejection, Terminal } from '../terminal.ts'
 
 test('--key gives every record the key, and leaves its value whole', async () => {
   const terminal = await Terminal.open()
@@ -28,14 +28,14 @@ test.each(['-k :', '--json', '--format table --key-field id', '--format kcat', '
   },
 )
 
-test('only a separator that starts like a key causes the warning that names --key', async () => {
+test('-k rejects a separator that starts like a key, and --key-separator takes it', async () => {
   const terminal = await Terminal.open()
-  const warns = async (separator: string) => {
-    const { code, error } = await terminal.run(`produce a -k '${separator}'`, `a${separator}\tb\n`)
-    expect(code).toBe(0)
-    return /--key\s/.test(error)
+  const exitCode = async (option: string, separator: string) =>
+    (await terminal.run(`produce a ${option} '${separator}'`, `a${separator}\tb\n`)).code
+  for (const separator of ['alice', '7', 'ä', 'user-1']) {
+    expect(await exitCode('-k', separator)).toBe(2)
+    expect(await exitCode('--key-separator', separator)).toBe(0)
   }
-  for (const separator of ['alice', '7', 'ä', 'user-1']) expect(await warns(separator)).toBe(true)
   for (const separator of [':', '=>', ' ', 'tab', '\\t', '__SEP__', '<TAB>'])
-    expect(await warns(separator)).toBe(false)
+    expect(await exitCode('-k', separator)).toBe(0)
 })

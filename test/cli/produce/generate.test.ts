@@ -128,9 +128,9 @@ test('keeps to the rate, and catches up on at most one second after a stall', as
   expect(sent).toEqual(['1 at 0', '1 at 500', '3 at 60000', '1 at 60500'])
 })
 
-test('warns if one --set seems to list several fields', async () => {
+test('fails if one --set seems to list several fields', async () => {
   const line = 'commas --value-schema /a.proto --generate 1 --set'
-  expect((await run(produce, `${line} city=Rome,id=7`)).error).toContain('repeat --set')
+  await expect(run(produce, `${line} city=Rome,id=7`)).rejects.toThrow('repeat --set')
   for (const pair of ['city=Rome,Italy', 'city="Rome,id=7"'])
     expect((await run(produce, `${line} ${pair}`)).error).toMatch(
       /^(.* so far\n)*1 record sent to commas\n$/,
@@ -179,15 +179,15 @@ test('--keys-from fills a field with the current keys of another topic', async (
   await expect(run(produce, `${line}citys`)).rejects.toThrow("'citys', which does not exist")
 })
 
-test.each([
-  ['', '{\n  "id": 1\n}\n', '--format values'],
-  [' --format kcat', '{"key":"1","payload":"\\u0000\uFFFD"}\n', 'which jq replaces'],
-])('warns about input that was reformatted%s', async (options, text, warning) => {
-  const input = async function* () {
-    yield Buffer.from(text)
-  }
-  expect((await run(produce, `piped${options}`, { input })).error).toContain(warning)
-})
+test.each([[' --format kcat', '{"key":"1","payload":"\\u0000\uFFFD"}\n', 'which jq replaces']])(
+  'warns about input that was reformatted%s',
+  async (options, text, warning) => {
+    const input = async function* () {
+      yield Buffer.from(text)
+    }
+    expect((await run(produce, `piped${options}`, { input })).error).toContain(warning)
+  },
+)
 
 test('--random-seed also repeats the partitions', async () => {
   await kafka.createTopic('wide', 7)

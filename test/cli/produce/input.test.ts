@@ -108,8 +108,8 @@ test('produce reads a table, and reports a bad row without losing the others', a
 
 test.each([
   ['--json', '{"id":1}', 'pass: --format values (without --json)'],
-  ['--json', '{\n"value": 1\n}', /^samsa: line 1 .*pass: --format records \(without --json\)/],
-  ['--json', '[{"value": 1},\n{"value": 2}]', /^samsa: line 1 .*pass: --format records/],
+  ['--json', '{\n"value": 1\n}', 'Pass --format records instead of --json'],
+  ['--json', '[{"value": 1},\n{"value": 2}]', 'Pass --format records instead of --json'],
   ['-k :', Buffer.from(AVRO_FILES.null, 'base64'), /^0 records sent.*Pass --format avro/s],
   ['orders.csv', '', "reads standard input, as in 'samsa produce t < orders.csv'"],
   [
@@ -147,7 +147,6 @@ test("consume --format has kcat's placeholders", async () => {
   expect((await run(harness, 'consume t --format %v')).error).toMatch(
     /Unknown placeholder '%v'.* %s \(value\)/,
   )
-  expect((await run(harness, 'consume t -f %k:%s\\n')).error).toContain('pass --format, because -f')
 })
 
 test('produce --partitioner selects the hash', async () => {
@@ -170,7 +169,7 @@ test.each([
   ['Parquet', Buffer.from('PAR1\x15\x04')],
 ])('produce recognizes %s input', async (name, bytes) => {
   const error = expect.stringContaining(name)
-  expect(await run(harness, 'produce t', bytes)).toMatchObject({ code: 0, error })
+  expect(await run(harness, 'produce t', bytes)).toMatchObject({ code: 2, error })
   expect(await run(harness, 'produce t --format lines', bytes)).toMatchObject({ code: 1, error })
 })
 
@@ -264,9 +263,10 @@ test.each([
   },
 )
 
-test('sends the lines of a dump unchanged without --format, and names the format', async () => {
+test('sends the lines of a dump unchanged only with --format lines', async () => {
   const line = '{"topic":"a","partition":0,"offset":0,"key":"k","payload":"v"}\n'
-  expect((await run(harness, 'produce t', line)).error).toMatch(/like a dump.*--format records/)
+  expect((await run(harness, 'produce t', line)).error).toMatch(/is a dump.*--format records/)
+  await run(harness, 'produce t --format lines', line)
   expect((await run(harness, 'consume t --from-beginning')).out).toBe(line)
 })
 

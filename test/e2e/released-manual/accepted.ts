@@ -11,6 +11,24 @@ export const RELEASE = 'ad3478b5'
  *   'Pass --limit instead of --max': ['names: samsa consume --max VALUE is missing'],
  */
 export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
+  'Pass -b to reach localhost:9092 from a project with its own broker': [
+    ...'topics produce consume groups transactions flow findings schema-registry rest-proxy console mqtt seed export'
+      .split(' ')
+      .flatMap((command) =>
+        ['-b', '--bootstrap-server'].map(
+          (option) =>
+            `names: samsa ${command} ${option} VALUE has the default "the broker of samsa run, the project's background broker, or localhost:9092" instead of "localhost:9092"`,
+        ),
+      ),
+    'names: samsa status -d VALUE has the default "the project\'s samsa-data" instead of "./samsa-data"',
+    'names: samsa status --data-dir VALUE has the default "the project\'s samsa-data" instead of "./samsa-data"',
+    'names: samsa logs -d VALUE has the default "the project\'s samsa-data" instead of "./samsa-data"',
+    'names: samsa logs --data-dir VALUE has the default "the project\'s samsa-data" instead of "./samsa-data"',
+    'names: samsa stop -d VALUE has the default "the project\'s samsa-data" instead of "./samsa-data"',
+    'names: samsa stop --data-dir VALUE has the default "the project\'s samsa-data" instead of "./samsa-data"',
+    'names: samsa ready -b VALUE has the default "the address configured by the properties file and the environment, or the project\'s background broker" instead of "the address configured by the properties file and the environment"',
+    'names: samsa ready --bootstrap-server VALUE has the default "the address configured by the properties file and the environment, or the project\'s background broker" instead of "the address configured by the properties file and the environment"',
+  ],
   'Save files as UTF-8': [
     'names: samsa produce --encoding VALUE has the default "UTF-8, or by its byte order mark" instead of "UTF-8 or UTF-16"',
   ],

@@ -19,7 +19,7 @@ async function setUp() {
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ schema: JSON.stringify(ORDER) }),
   })
-  return async (line: string, text = '', more: Partial<CommandContext> = {}) => {
+  const samsa = async (line: string, text = '', more: Partial<CommandContext> = {}) => {
     const context = fakeContext({
       network: async () => tcpNetwork(),
       clock: systemClock(),
@@ -34,6 +34,7 @@ async function setUp() {
     })
     return { code: await runCommand(context, line.split(' ')), ...context.printed }
   }
+  return Object.assign(samsa, { registryUrl: kafka.schemaRegistryUrl })
 }
 
 test.each([
@@ -70,3 +71,29 @@ test('consume decodes for a terminal, and accepts bytes that only look like a sc
     error: '',
   })
 })
+
+test.each(['--json', '--format records'])(
+  'produce %s encodes a decoded record with its own schema, unless an option names one',
+  async (format) => {
+    const samsa = await setUp()
+    const files = fakeContext()
+    files.addFile(
+      '/pay.proto',
+      'syntax = "proto3"; message A { int32 n = 1; } message B { int32 n = 1; }',
+    )
+    const registry = `--schema-registry ${samsa.registryUrl}`
+    for (const message of ['B', 'A', 'B']) {
+      const options = `--value-schema /pay.proto --value-message ${message}`
+      await samsa(`produce plain ${registry} ${options}`, '{"n":5}', { fs: files.fs })
+    }
+    const dump = async () => (await samsa(`consume plain --last 3 --json ${registry}`)).out
+    const original = await dump()
+    const typesAfter = async (options: string) => {
+      expect((await samsa(`produce plain ${format}${options}`, original)).code).toBe(0)
+      return (await dump()).match(/(?<="name":")\w/g)
+    }
+    expect(await typesAfter(` ${registry} --value-message A`)).toEqual(['A', 'A', 'A'])
+    expect(await typesAfter(` ${registry}`)).toEqual(['B', 'A', 'B'])
+    expect(await typesAfter('')).toEqual(['B', 'A', 'B'])
+  },
+)

@@ -1,21 +1,16 @@
 // Types command lines into `samsa`, next to an in-memory broker.
 import { vi } from 'vitest'
-import { runCommand } from '../../../src/cli/commands.ts'
-import type { CommandContext } from '../../../src/cli/shared/context.ts'
-import { Machine } from '../../advice/machine.ts'
-import { stepUntil } from '../../support/until.ts'
-import { fakeContext } from '../fake-context.ts'
+import { runCommand } from '../../src/cli/commands.ts'
+import type { CommandContext } from '../../src/cli/shared/context.ts'
+import { Machine } from '../advice/machine.ts'
+import { stepUntil } from '../support/until.ts'
+import { fakeContext } from './fake-context.ts'
 
 /** Splits a line as a POSIX shell does, as far as single quotes go. */
 export function wordsOf(line: string): string[] {
   return Array.from(line.matchAll(/(?:'[^']*'|\\'|[^\s'])+/g), ([word]) =>
     word.replaceAll(/'([^']*)'|\\(')/g, '$1$2'),
   )
-}
-
-/** Returns the whole command that an error prints. */
-export function correctedIn(error: string): string | undefined {
-  return / Use:\n {2}(.*)\n/.exec(error)?.[1]
 }
 
 export async function rejection(line: string, more: Partial<CommandContext> = {}) {
@@ -32,11 +27,11 @@ export class Terminal extends Machine {
   }
 
   /** Adds the broker's address. A command that follows a topic is interrupted after 20 seconds. */
-  run(line: string, input = '') {
+  run(line: string, input: string | Uint8Array = '') {
     return this.paste(`samsa ${line} -b localhost:19092`, input)
   }
 
-  async paste(line: string, text = '') {
+  async paste(line: string, text: string | Uint8Array = '') {
     const { clock, fs, network } = this
     const words = wordsOf(line)
     const input = words[0] === 'echo' ? `${words[1]}\n` : text

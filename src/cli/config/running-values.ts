@@ -1,0 +1,32 @@
+// Asks the project's running broker for its configuration.
+import { StartFailure } from '../../../base/start-failure.ts'
+import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { describeConfigs, type DescribedConfigs } from '../../client/configs.ts'
+import { type Client, KafkaError } from '../../client/index.ts'
+import { withClient } from '../shared/connection.ts'
+import type { CommandContext } from '../shared/context.ts'
+import type { ProjectBroker } from '../shared/project-broker.ts'
+
+/** Returns undefined if the broker cannot be asked, for example because it requires credentials. */
+export async function runningValues(
+  context: CommandContext,
+  broker: ProjectBroker,
+): Promise<DescribedConfigs['configs'] | undefined> {
+  const ask = async (client: Client) => {
+    const [first] = (await client.metadata([])).brokers
+    const [described] = await describeConfigs(client, RESOURCE_BROKER, [String(first?.nodeId)])
+    const errorCode = described?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
+    if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'the configuration')
+    return described!.configs
+  }
+  try {
+    if (broker.state === 'starting') return undefined
+    return await (broker.state === 'running'
+      ? withClient(context, broker.servers, ask)
+      : withClient({ ...context, expectedCluster: broker }, undefined, ask))
+  } catch (error) {
+    if (error instanceof StartFailure) return undefined
+    throw error
+  }
+}
