@@ -6,6 +6,7 @@ import type { DeferredRow } from './deferred-joins.ts'
 import type { RowUpdate, TableCache } from './record-cache.ts'
 import type { CountLookup } from './record-counts.ts'
 import type { StateStore, StoreBuilder } from './state/state-store.ts'
+import type { ObservedTime } from './stream-time.ts'
 
 /** 'stream-time' advances with the timestamps of the records, 'wall-clock-time' with the clock. */
 export type PunctuationType = 'stream-time' | 'wall-clock-time'
@@ -48,7 +49,7 @@ export interface ProcessorContext<KOut = unknown, VOut = unknown> {
   ): Cancellable
   /**
    * Returns the stream time, which is the highest record timestamp that the task has seen, or -1
-   * before its first record.
+   * before its first record. A timestamp counts only once the clock has reached it.
    */
   currentStreamTimeMs(): number
   currentSystemTimeMs(): number
@@ -65,12 +66,6 @@ export interface ProcessorContext<KOut = unknown, VOut = unknown> {
 export type ProcessorSupplier<KIn, VIn, KOut = unknown, VOut = unknown> = (
   context: ProcessorContext<KOut, VOut>,
 ) => (record: StreamRecord<KIn, VIn>) => void
-
-/** The highest timestamp that an operator has seen. It is committed with the offsets, so a window
- * that has closed stays closed after a restart. */
-export interface ObservedTime {
-  ms: number
-}
 
 /** The position of an input record, and its event time. */
 export interface TimedInput extends RecordMetadata {
@@ -94,8 +89,9 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   timestamp(): number
   /**
    * Returns the observed time with this name. Processors of a task that use the same name share it.
+   * `onRelease` is called when the time has advanced without a record.
    */
-  observedTime(name: string): ObservedTime
+  observedTime(name: string, onRelease?: () => void): ObservedTime
   /**
    * Forwards the result of an asynchronous call once it and all earlier results are ready. A
    * rejection counts as a failure of the current record. Resolves when the result has been

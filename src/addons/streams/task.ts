@@ -3,6 +3,7 @@
 // groups, and emits records through a callback. Only `release` is asynchronous, because it waits
 // for the user's asynchronous functions.
 import { assert } from '../../../base/assert.ts'
+import { getOrCreate } from '../../../base/maps.ts'
 import type { Binary } from '../../../protocol/records/binary.ts'
 import { Punctuation } from './punctuation.ts'
 import { invalid } from './arguments.ts'
@@ -22,7 +23,6 @@ import type {
   DropReason,
   HeldResult,
   KeylessCause,
-  ObservedTime,
   OperatorContext,
   PunctuationType,
   TimedInput,
@@ -47,6 +47,7 @@ import {
   type StoreBuilder,
   type StoreContext,
 } from './state/state-store.ts'
+import { DeferredTimes, feedsWindows, ObservedTime } from './stream-time.ts'
 import type { ProcessorNode, SinkNode, SubTopology, Topology } from './topology.ts'
 import { AsyncQueues, depthsOf, type SharedQueues } from './async-queues.ts'
 
@@ -65,6 +66,8 @@ export interface OutgoingRecord {
 /** Is notified of records that give no result. `input` is null in a punctuator. */
 export interface DropListener {
   late(store: string, timestamp: number, streamTime: number, input: () => RawRecord | null): void
+  /** Called if a record's timestamp is deferred, in a task that depends on stream time. */
+  deferred(timestamp: number, input: () => RawRecord): void
   /** Called once for each node. */
   keyless(operator: string, input: RecordMetadata | null, cause: KeylessCause): void
   /** Called for the first record of each topic, with the time that a source node has given it. */
@@ -125,6 +128,12 @@ interface Input {
   forwarders: readonly Receive[] | null
 }
 
+interface TimeObserver {
+  readonly time: ObservedTime
+  readonly depth: number
+  readonly onRelease: (() => void) | undefined
+}
+
 export class Task {
   readonly id: string
   readonly stores = new Map<string, StateStore>()
@@ -141,6 +150,10 @@ export class Task {
    * share an entry.
    */
   readonly observedTimes = new Map<string, ObservedTime>()
+  readonly deferred = new DeferredTimes(() => this.#limitExpiry())
+  /** The users of `observedTimes`, with each processor before those downstream of it. */
+  readonly #observers: TimeObserver[] = []
+  readonly #feedsWindows: boolean
   readonly #inputs: Input[] = []
   readonly #cache: RecordCache | null
   readonly #options: TaskOptions
@@ -166,6 +179,7 @@ export class Task {
     this.id = `${part.id}_${partition}`
     this.#options = options
     this.#depths = depthsOf(options.topology, part)
+    this.#feedsWindows = feedsWindows(options.topology, part)
     this.#asyncQueues = new AsyncQueues((recordContext, go) => {
       this.#run(recordContext, go)
       this.#run(recordContext, () => this.#joins.resume())
@@ -223,6 +237,46 @@ export class Task {
     this.#newestOffset = offset
   }
 
+  observedTime(name: string): ObservedTime {
+    return getOrCreate(this.observedTimes, name, () => new ObservedTime(this.deferred))
+  }
+
+  /** Sets the highest timestamp that counts as stream time from now on. Default: Infinity. */
+  limitTime(limit: number): void {
+    this.deferred.limit = limit
+    this.#limitExpiry()
+  }
+
+  /**
+   * Lets the deferred timestamps up to `bound` and the limit count, and emits the results that this
+   * makes due. Returns false if there are none.
+   */
+  releaseTime(bound: number): boolean {
+    const timestamp = this.deferred.highestUpTo(Math.min(bound, this.deferred.limit))
+    if (timestamp === undefined) return false
+    this.deferred.removeUpTo(timestamp)
+    this.restoreStreamTime({ topic: '', partition: -1, offset: -1, timestamp })
+    const recordContext = this.#punctuatorContext(timestamp)
+    for (const { time, depth, onRelease } of this.#observers) {
+      // Earlier results must reach the operator before its windows close.
+      while (this.emitCached());
+      const release = () => time.release(timestamp) && onRelease?.()
+      this.#run(recordContext, () => this.#asyncQueues.pass(0, depth, recordContext, release))
+      this.#run(recordContext, () => this.#joins.resume())
+    }
+    this.#punctuateStreamTime()
+    this.#evict()
+    return true
+  }
+
+  /** Keeps the entry of a record beyond the limit from expiring those of open windows. */
+  #limitExpiry(): void {
+    let limit = this.deferred.times.length > 0 ? this.#streamTime : Infinity
+    for (const time of this.observedTimes.values())
+      if (time.isHeld) limit = Math.min(limit, time.ms)
+    for (const { expiry } of this.stores.values()) expiry?.limitTime(limit)
+  }
+
   /** Returns the record queue of a topic, or undefined if the task does not read it. */
   queueOf(topic: string): RecordQueue | undefined {
     const known = this.#inputs.find(({ queue }) => queue.topic === topic)
@@ -259,16 +313,25 @@ export class Task {
     }
     if (first === null || head === null) return false
     first.queue.drop()
-    if (head.timestamp > this.#streamTime) {
-      this.#streamTime = head.timestamp
-      this.#newestTopic = head.topic
-      this.#newestOffset = head.input.offset
-    } else head.streamTime = this.#streamTime
+    if (head.timestamp > this.#streamTime) this.#advanceTime(head)
+    head.streamTime = this.#streamTime
     first.forwarders ??= this.#startInput(first.queue, head)
     this.#forwardInput(head, first.forwarders)
     if (this.#streamPunctuations.size > 0) this.#punctuateStreamTime()
     this.#evict()
     return true
+  }
+
+  #advanceTime({ timestamp, topic, input }: QueuedRecord): void {
+    if (timestamp <= this.deferred.limit) {
+      this.#streamTime = timestamp
+      this.#newestTopic = topic
+      this.#newestOffset = input.offset
+      return
+    }
+    this.deferred.add(timestamp)
+    if (this.#feedsWindows || this.#streamPunctuations.size > 0)
+      this.#options.drops?.deferred(timestamp, () => rawOf(topic, input))
   }
 
   /** Reports the first record of a queue, and returns the queue's forwarders. */
@@ -477,9 +540,11 @@ export class Task {
         )
         return this.#asyncQueues.hold(depth, this.#recordContext!, response, isFull)
       },
-      observedTime: (name) => {
-        if (!this.observedTimes.has(name)) this.observedTimes.set(name, { ms: 0 })
-        return this.observedTimes.get(name)!
+      observedTime: (name, onRelease) => {
+        const time = this.observedTime(name)
+        // Processors are created in reverse order.
+        this.#observers.unshift({ time, depth, onRelease })
+        return time
       },
       forward: this.#joins.forwarderOf(node.name, forward),
       isDeferred: (join) => this.#joins.has(join),

@@ -8,16 +8,24 @@ import { sampleOf } from '../../support/sample.ts'
 const matching = (...patterns: RegExp[]) => patterns.map((one) => expect.stringMatching(one))
 const hourly = (stream) => stream.groupByKey().windowedBy(TimeWindows.ofSizeWithNoGrace(HOUR_MS))
 
-test('late records name the future record, across a repartition topic and a restart', async () => {
+test('late records name the newest record, across a repartition topic and a restart', async () => {
   const { send, run, close, now, messages } = await virtualStage({ in: 1 })
-  for (const times of [[now(), now() + HOUR_MS - 1000, now()], [now()]]) {
+  const old = now() - DAY_MS
+  for (const times of [[old, now(), old], [old]]) {
     await send('in', times)
     await run((builder) => hourly(builder.stream('in', timed).repartition()).count())
     await close()
     expect(messages.splice(0)).toEqual(
-      matching(/^1 record .* future, because the record at offset 1 of in-0/),
+      matching(/^1 record .* later, because the record at offset 1 of in-0/),
     )
   }
+})
+
+test('a future record is named once, and not by its copy in a repartition topic', async () => {
+  const { send, run, now, messages } = await virtualStage({ in: 1 })
+  await send('in', [now(), now() + HOUR_MS / 2, now() + HOUR_MS / 2, now()])
+  await run((builder) => hourly(builder.stream('in', timed).repartition()).count())
+  expect(messages).toEqual(matching(/^The time of the record at offset 1 of in-0 .* 30 min ahead/))
 })
 
 test.each([

@@ -25,11 +25,6 @@ function fail(): never {
   throw new Error('The time is in the future')
 }
 
-function failingPunctuator(context) {
-  context.schedule(10, 'stream-time', fail)
-  return () => undefined
-}
-
 async function limited(...topics: string[]) {
   const stage = await virtualStage(TOPICS)
   for (const topic of topics) await stage.configure(topic, 'max.message.bytes', '1000')
@@ -97,10 +92,8 @@ describe.each(SAMPLED_GUARANTEES)('%s', (processingGuarantee) => {
     expect(await values('dead')).toEqual(['fast'])
   })
 
-  test.each([
-    ['an extractor', (builder) => builder.stream('in', { ...text, timestamp: fail })],
-    ['a punctuator', (builder) => builder.stream('in', text).process(failingPunctuator)],
-  ])('%s that throws at a future time gets its dead letter', async (_name, define) => {
+  test('an extractor that throws at a future time gets its dead letter', async () => {
+    const define = (builder) => builder.stream('in', { ...text, timestamp: fail })
     const { send, run, now, records, configure, messages } = await virtualStage(TOPICS)
     await configure('in', 'message.timestamp.after.max.ms', `${9 * HOUR_MS}`)
     await send('in', ['fast'], { timestamp: now() + 2 * HOUR_MS })

@@ -126,7 +126,7 @@ export function aggregateWindows<K, V, VR>(
       if (isMissing(record.key)) return context.dropIncomplete(record.key)
       // This throws for an invalid timestamp, which must not close the open windows.
       const containing = windows.windowsFor(record.timestamp)
-      time.ms = Math.max(time.ms, record.timestamp)
+      time.observe(record.timestamp)
       const attempt = windowUpdater(context)
       const isLate = (containing[0]?.end ?? Infinity) <= time.ms - windows.graceMs
       if (isLate || (containing[0]?.start ?? Infinity) < expired)
@@ -155,7 +155,7 @@ export function aggregateSessions<K, V, VR>(
     return (record) => {
       const { key, value, timestamp, headers } = record
       if (isMissing(key)) return context.dropIncomplete(key)
-      time.ms = Math.max(time.ms, timestamp)
+      time.observe(timestamp)
       let window: Window = { start: timestamp, end: timestamp }
       let aggregate: VR | null = null
       const merged = [...kept.findSessions(key, timestamp - gapMs, timestamp + gapMs)]

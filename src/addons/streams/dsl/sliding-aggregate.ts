@@ -103,7 +103,7 @@ export function aggregateSliding<K, V, VR>(
     return (record) => {
       const { key, value, timestamp } = record
       if (isMissing(key) || isMissing(value)) return context.dropIncomplete(key)
-      time.ms = Math.max(time.ms, timestamp)
+      time.observe(timestamp)
       // The window that ends at the record is the first to close.
       const isLate = Math.max(timestamp, sizeMs) < Math.max(time.ms - graceMs, expired + sizeMs)
       if (isLate) context.reportLate(store.name, timestamp, Math.max(time.ms, expired + sizeMs))

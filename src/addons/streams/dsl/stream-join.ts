@@ -135,7 +135,9 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
     const mine = context.getStateStore(stores[side])
     const theirs = context.getStateStore(stores[opposite])
     const unmatched = parts.unmatched && context.getStateStore(parts.unmatched)
-    const time = context.observedTime(stores.left.name)
+    const time = context.observedTime(stores.left.name, () => {
+      if (unmatched !== null) sendUnmatched(parts, context, { timestamp: time.ms, headers: [] })
+    })
     const count = context.watchJoin(parts, stores[opposite])
     const send = (record: StreamRecord<K, unknown>, stored: Stored | null, timestamp: number) => {
       const { key, value, headers } = record
@@ -149,7 +151,7 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
     }
     return (record) => {
       const { key, value, timestamp } = record
-      time.ms = Math.max(time.ms, timestamp)
+      time.observe(timestamp)
       if (isMissing(key) && !isMissing(value) && !needsPartner) return send(record, null, timestamp)
       if (isMissing(key) || isMissing(value)) return context.dropIncomplete(key)
       const behindMs = time.ms - timestamp
@@ -187,7 +189,7 @@ function maxMatchDelay(windows: JoinWindows, side: 'left' | 'right'): number {
 function sendUnmatched<K>(
   { joiner, windows, stores, unmatched: store }: Parts<K>,
   context: OperatorContext<K>,
-  latest: StreamRecord<K, unknown>,
+  latest: Pick<StreamRecord<K, unknown>, 'timestamp' | 'headers'>,
 ): void {
   const unmatched = context.getStateStore(store!)
   const keys = context.getStateStore(stores.left).serdes.key
@@ -199,7 +201,7 @@ function sendUnmatched<K>(
     for (const read of unmatched.take(place)) {
       context.emitHeldResult(held, () => {
         const result = side === 'left' ? joiner(read(), null, key) : joiner(null, read(), key)
-        context.forward({ ...latest, key, value: result, timestamp })
+        context.forward({ key, value: result, timestamp, headers: latest.headers })
       })
     }
   }

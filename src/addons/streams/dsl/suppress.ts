@@ -102,7 +102,7 @@ function suppressProcessor<K, V>(
   const isFinal = limitMs === null
   return (context) => {
     const buffer = context.getStateStore(store)
-    const time = context.observedTime(store.name)
+    const time = context.observedTime(store.name, () => emitDue())
     const isFull = () => buffer.records > maxRecords || buffer.bytes > maxBytes
     const takeDue = () => {
       for (;;) {
@@ -115,18 +115,19 @@ function suppressProcessor<K, V>(
         }
       }
     }
-    return (record) => {
-      time.ms = Math.max(time.ms, record.timestamp)
-      buffer.hold(isFinal ? endOf(record.key) : record.timestamp, record)
-      for (;;) {
-        const due = takeDue()
-        if (due === null) break
+    const emitDue = (): void => {
+      for (let due = takeDue(); due !== null; due = takeDue()) {
         // Skip a tombstone for a closed window. No earlier result of the window was emitted, so
         // there is nothing to delete.
         if (isFinal && due.value.newValue === null) continue
         const held = { serializeKey: () => keys.serialize(due.key), timestamp: due.timestamp }
         context.emitHeldResult(held, () => context.forward(due))
       }
+    }
+    return (record) => {
+      time.observe(record.timestamp)
+      buffer.hold(isFinal ? endOf(record.key) : record.timestamp, record)
+      emitDue()
       if (!isFull()) return
       const what =
         `the suppress buffer ${store.name} is full with ${buffer.records} records in ` +

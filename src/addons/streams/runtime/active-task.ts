@@ -29,6 +29,7 @@ import type { Names, PlannedTask } from './plan.ts'
 import type { Prepare } from './preparation.ts'
 import type { Replica } from './replicas.ts'
 import { type Changelog, endOf, restore } from './restore.ts'
+import type { Watermarks } from './watermarks.ts'
 
 /** The task's position in one input partition. */
 interface InputPosition {
@@ -67,6 +68,8 @@ export interface ActiveTaskOptions {
   readonly prepare: Prepare
   /** The local state of each store, by store name. */
   readonly replicas: ReadonlyMap<string, Replica>
+  readonly watermarks: Watermarks
+  readonly isExactlyOnce: boolean
   readonly describeInput: (topic: string) => { stores: readonly number[]; layout: Layout }
 }
 
@@ -90,6 +93,8 @@ export const NOT_FETCHED = -1
 export class ActiveTask {
   readonly task: Task
   readonly id: string
+  /** The ID of the sub-topology. */
+  readonly part: number
   readonly partition: number
   readonly topics: readonly string[]
   /** The position in each input topic, by the topic's name on the cluster. */
@@ -101,11 +106,14 @@ export class ActiveTask {
   readonly #changelogEnds = new Map<string, number>()
   /** The offset of the last record that this task has written to each changelog. */
   readonly #lastWritten = new Map<string, number>()
+  /** True if stream time has advanced without a record since the last commit. */
+  #hasReleasedTime = false
 
   constructor(options: ActiveTaskOptions) {
     this.#options = options
     this.task = options.task
     this.id = options.planned.id
+    this.part = options.planned.part.id
     this.partition = options.planned.partition
     this.topics = options.planned.topics
   }
@@ -113,6 +121,11 @@ export class ActiveTask {
   /** Restores the stores, determines the offsets to resume from and creates the processors. */
   async open(): Promise<void> {
     const { planned, names, client, task } = this.#options
+    // A deferred timestamp decides which of the restored windows have expired.
+    if (planned.part.stores.some(({ retentionMs }) => retentionMs !== null)) {
+      for (const { metadata } of (await this.#committedOffsets()).values()) this.#observe(metadata)
+      this.limitTime()
+    }
     for (const [name, store] of task.stores) {
       const changelog = this.#changelog(name)
       const replica = this.#options.replicas.get(name)!
@@ -139,7 +152,33 @@ export class ActiveTask {
       this.positions.set(topic, position)
       this.#inputs.push(position)
     }
+    this.#deferUncommittedTimes()
+    this.limitTime()
     task.start()
+  }
+
+  /** Without transactions, a changelog can have a future window that no commit has recorded. */
+  #deferUncommittedTimes(): void {
+    const { client, isExactlyOnce, planned, task } = this.#options
+    if (isExactlyOnce || planned.part.stores.every(({ windows }) => windows === undefined)) return
+    for (const { expiry } of task.stores.values())
+      if (expiry !== undefined && expiry.newest > client.clock.now())
+        task.deferred.add(expiry.newest)
+  }
+
+  /** Limits stream time to the clock, and to the watermark of the upstream tasks. */
+  limitTime(): void {
+    const { client, watermarks } = this.#options
+    this.task.limitTime(Math.min(client.clock.now(), watermarks.of(this)))
+  }
+
+  /** Lets the deferred timestamps up to `bound` count, as far as the limit allows. */
+  releaseTime(bound: number): void {
+    if (this.task.releaseTime(bound)) this.#hasReleasedTime = true
+  }
+
+  hasProcessed(ends: ReadonlyMap<string, number>): boolean {
+    return [...ends].every(([topic, end]) => nextToProcess(this.positions.get(topic)!) >= end)
   }
 
   /** Returns true if the start offset of an input must be committed before its first record. */
@@ -213,7 +252,9 @@ export class ActiveTask {
   }
 
   #metadata(topic: string): string {
-    const times = Array.from(this.task.observedTimes, ([name, { ms }]) => [name, ms] as const)
+    const times = Array.from(this.task.observedTimes, ([name, { ms, deferredMs, isHeld }]) =>
+      isHeld ? ([name, ms, deferredMs] as const) : ([name, ms] as const),
+    )
     const newest = this.task.newestInput()
     const expired = [...this.task.stores].flatMap(([name, { expiry }]) =>
       expiry !== undefined && expiry.removedBefore > 0
@@ -225,6 +266,8 @@ export class ActiveTask {
       .map(([other]) => checksumOf(other))
     return formatMetadata({
       times,
+      ahead: this.task.deferred.times,
+      shared: this.#options.watermarks.isShared || undefined,
       newest,
       expired,
       started,
@@ -234,13 +277,23 @@ export class ActiveTask {
 
   /** Restores the observed times from offset metadata. */
   #observe(metadata: string | undefined): void {
-    const { observedTimes } = this.task
-    const { times, future, newest = future, expired = [] } = parseMetadata(metadata)
+    const {
+      times,
+      ahead = [],
+      shared,
+      future,
+      newest = future,
+      expired = [],
+    } = parseMetadata(metadata)
     for (const [name, time] of expired) this.task.stores.get(name)?.expiry?.noteRemoved(time)
     if (newest !== undefined) this.task.restoreStreamTime(newest)
-    for (const [name, ms] of times) {
-      observedTimes.set(name, { ms: Math.max(ms, observedTimes.get(name)?.ms ?? 0) })
+    for (const [name, ms, deferredMs = 0] of times) {
+      const time = this.task.observedTime(name)
+      time.ms = Math.max(time.ms, ms)
+      time.deferredMs = Math.max(time.deferredMs, deferredMs)
     }
+    for (const ms of ahead) this.task.deferred.add(ms)
+    if (shared) this.#options.watermarks.isShared = true
   }
 
   /** Records the new end offsets of changelogs. `markers` offsets follow the written records. */
@@ -384,7 +437,8 @@ export class ActiveTask {
     const moved = all.filter(([, position]) => isAhead(position))
     // The metadata of each input lists the others that have started.
     const needsAll =
-      moved.length === 0 ? evenIfUnchanged : moved.some(([, one]) => one.committed <= 0)
+      this.#hasReleasedTime ||
+      (moved.length === 0 ? evenIfUnchanged : moved.some(([, one]) => one.committed <= 0))
     const { partition } = this
     return (needsAll ? all : moved).map(([topic, position]) => {
       return { topic, partition, offset: nextToProcess(position), metadata: this.#metadata(topic) }
@@ -392,6 +446,7 @@ export class ActiveTask {
   }
 
   committed(offsets: readonly TopicPartitionOffset[]): void {
+    this.#hasReleasedTime = false
     for (const { topic, offset } of offsets) this.positions.get(topic)!.committed = offset
   }
 

@@ -5,7 +5,12 @@ import type { TimedInput } from '../processor.ts'
 import type { StoreKind } from '../state/state-store.ts'
 
 export interface CommitMetadata {
-  readonly times: readonly (readonly [string, number])[]
+  /** The stream time of each operator, and the highest timestamp that it has deferred, if any. */
+  readonly times: readonly (readonly [name: string, ms: number, deferredMs?: number])[]
+  /** The timestamps that the task has deferred. */
+  readonly ahead?: readonly number[] | undefined
+  /** Set once the application has had several instances, if its windows then need watermarks. */
+  readonly shared?: true | undefined
   /** Set up to 0.10.0 if the events were so old that retention could delete their open windows. */
   readonly isOld?: true | undefined
   /** By store, the time before which its changelog may have lost expired windows. */
@@ -56,15 +61,16 @@ const MAX_METADATA_BYTES = 4096
 
 /** Returns as much of the metadata as fits into MAX_METADATA_BYTES. */
 export function formatMetadata(metadata: CommitMetadata): string {
-  const { times, newest, stores, layout } = metadata
+  const { times, shared, newest, stores, layout } = metadata
+  const ahead = metadata.ahead?.length ? metadata.ahead : undefined
   const expired = metadata.expired?.length ? metadata.expired : undefined
   const started = metadata.started?.length ? metadata.started : undefined
   const short = { newest, expired, stores }
   for (const more of [{ ...short, started, layout }, { ...short, layout }, short, {}]) {
-    const text = JSON.stringify({ times, ...more })
+    const text = JSON.stringify({ times, ahead, shared, ...more })
     if (Buffer.byteLength(text) <= MAX_METADATA_BYTES) return text
   }
-  return JSON.stringify({ times: [], newest })
+  return JSON.stringify({ times: [], shared, newest })
 }
 
 export function withoutLayout(text: string): string {

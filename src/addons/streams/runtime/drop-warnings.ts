@@ -63,18 +63,15 @@ export class DropWarnings implements DropListener {
 
   late(store: string, timestamp: number, streamTime: number, input: () => RawRecord | null): void {
     const { clock, warnings } = this.#options
-    const isFuture = streamTime > clock.now() + CLOCK_SKEW_MS
-    const cause = `${isFuture ? 'future' : 'late'} ${store}`
+    const cause = `late ${store}`
     if (warnings.has(cause)) return
     let late = this.#lateRecords.get(cause)
     if (late === undefined) {
       const newest = `${this.#describeNewest(streamTime)} has the timestamp ${describeTime(streamTime)}`
-      const remedy = isFuture
-        ? `Stream time is in the future, because ${newest}. ${FUTURE_TIME_REMEDY}`
-        : `Stream time is later, because ${newest}. If either time is wrong, correct the producer's ` +
-          'clock or time zone, or the timestamp extractor: if it returns null, the Kafka timestamp ' +
-          'applies. Otherwise, raise the grace period. If several instances repartition a backlog, ' +
-          'run only one until it has caught up'
+      const remedy =
+        `Stream time is later, because ${newest}. If either time is wrong, correct the producer's ` +
+        'clock or time zone, or the timestamp extractor: if it returns null, the Kafka timestamp ' +
+        'applies. Otherwise, raise the grace period'
       const record = input()
       const key = record?.key ? `the key ${describeKey(record.key)} and ` : ''
       const advice = `The first was ${this.#describe(record)}, with ${key}the time ${describeTime(timestamp)}. ${remedy}`
@@ -85,9 +82,27 @@ export class DropWarnings implements DropListener {
     late.maxBehindMs = Math.max(late.maxBehindMs, streamTime - timestamp)
   }
 
+  deferred(timestamp: number, input: () => RawRecord): void {
+    const { clock, names, warnings } = this.#options
+    const aheadMs = timestamp - clock.now()
+    if (aheadMs <= CLOCK_SKEW_MS) return
+    const record = input()
+    const cause = `future ${record.topic}`
+    // The user knows the original record better than its copy in a repartition topic.
+    if (warnings.has(cause) || names.topic(record.topic) !== record.topic) return
+    this.#warnOnce(
+      cause,
+      `The time of ${this.#describe(record)} is ${describeTime(timestamp)}, ` +
+        `${describeDuration(aheadMs)} ahead of the clock. The record is processed, but it closes ` +
+        `no window before that time. ${FUTURE_TIME_REMEDY}`,
+    )
+  }
+
   #describeNewest(streamTime: number): string {
     const { names, newestInputs } = this.#options
-    const found = newestInputs().filter(({ timestamp }) => timestamp === streamTime)
+    const found = newestInputs().filter(
+      ({ timestamp, offset }) => timestamp === streamTime && offset >= 0,
+    )
     // The user knows the original record better than its copy in a repartition topic.
     const record = found.find(({ topic }) => names.topic(topic) === topic) ?? found[0]
     return record ? this.#describe(record) : 'an earlier record'

@@ -71,6 +71,8 @@ export const FLUSH_BYTES = 4 * 1024 * 1024
  * blocks heartbeats, so each group may process synchronously only for an equal share of this time.
  */
 const BATCH_MS = 1000
+/** The shortest interval at which idle tasks check their deferred timestamps. */
+const TIME_CHECK_MS = 50
 
 export class TaskGroup {
   readonly output: SharedOutput
@@ -86,6 +88,8 @@ export class TaskGroup {
   #deliveredTime = -1
   /** The timestamp of the record that waits for an upstream group, or null. */
   #heldTime: number | null = null
+  /** The wall-clock time at which the deferred timestamps were last checked. */
+  #timeCheckedAt = 0
   #cycle = new ReleaseCycle()
   /** How often asynchronous calls have let records continue. */
   #releases = 0
@@ -118,7 +122,13 @@ export class TaskGroup {
   nextWork(): number {
     if (this.#isBehind || (this.#heldTime !== null && this.#heldTime <= this.#upstreamWatermark()))
       return 0
-    return minOf(this.#tasks.map(({ active }) => active.task.nextPunctuation()))
+    const tasks = this.#tasks.map(({ active }) => active.task)
+    const deferred = minOf(tasks.map((task) => task.deferred.times[0] ?? Infinity))
+    const releaseAt = Math.max(deferred, this.#timeCheckedAt + TIME_CHECK_MS)
+    return minOf(
+      tasks.map((task) => task.nextPunctuation()),
+      releaseAt,
+    )
   }
 
   /**
@@ -127,6 +137,7 @@ export class TaskGroup {
    */
   async run(commitAt: number): Promise<void> {
     const { clock } = this.#options
+    this.#releaseTime()
     for (const { active } of this.#tasks) {
       if (active.task.nextPunctuation() <= clock.now()) active.task.punctuate()
     }
@@ -139,6 +150,19 @@ export class TaskGroup {
     } while (end === 'large' || end === 'released')
     this.#isBehind = end === 'slow'
     this.throttle()
+  }
+
+  /** A deferred timestamp takes its turn like a record: after the earlier ones that are known. */
+  #releaseTime(): void {
+    const tasks = this.#tasks.map(({ active }) => active)
+    this.#timeCheckedAt = this.#options.clock.now()
+    for (const active of tasks) active.limitTime()
+    if (tasks.every(({ task }) => task.deferred.times.length === 0)) return
+    const bound = minOf(
+      tasks.map((active) => active.nextTimestamp(false)),
+      this.#deliveredUpstream(),
+    )
+    for (const active of tasks) active.releaseTime(bound)
   }
 
   /** Pauses the partitions that have enough queued records, and resumes the others. */
@@ -204,6 +228,10 @@ export class TaskGroup {
    */
   #upstreamWatermark(): number {
     if (this.#tasks.every(({ active }) => active.topics.length === 1)) return Infinity
+    return this.#deliveredUpstream()
+  }
+
+  #deliveredUpstream(): number {
     const busy = this.#options.upstream().filter((group) => group.#isBusy())
     return minOf(busy.map((group) => group.#deliveredTime))
   }

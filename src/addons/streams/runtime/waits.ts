@@ -5,7 +5,7 @@ import { type Consumer, hasCode, type RecordBuffer } from '../../../client/index
 import { type CommandTarget, printedCommand } from '../../../client/printed-command.ts'
 import type { Topology } from '../topology.ts'
 import { needsAssignment } from './failures.ts'
-import type { Names, Plan } from './plan.ts'
+import type { Names, Plan, PlannedTask } from './plan.ts'
 
 /** The kinds of wait that block the processing loop. One that occurs within another comes first. */
 export const BLOCKING_KINDS = ['prepare', 'open', 'request', 'write', 'call'] as const
@@ -119,6 +119,28 @@ export function callWait(task: string, inputs: readonly string[], progress: numb
       "Check the service that it calls. The record fails after the operator's timeoutMs",
     progress,
     canBeRoutine: true,
+  }
+}
+
+/** The wait of a task's windows for the upstream tasks that are `behind`. */
+export function upstreamWait(
+  task: string,
+  behind: readonly PlannedTask[],
+  state: Pick<Wait, 'progress' | 'error'>,
+): Wait {
+  const partitions = behind.flatMap(({ topics, partition }) =>
+    topics.map((topic) => `${topic}-${partition}`),
+  )
+  return {
+    id: `upstream ${task}`,
+    kind: 'read',
+    what: () =>
+      `for the unread records of ${listOf(partitions) || 'the input'} before windows close`,
+    topics: () => behind.flatMap(({ topics }) => topics),
+    remedy: (error) =>
+      error === undefined ? 'Check the instance that processes them' : brokerRemedy(error),
+    canBeRoutine: true,
+    ...state,
   }
 }
 

@@ -43,6 +43,7 @@ import type { TopicWatch } from './topic-watch.ts'
 import { purge, requireOutputTopic } from './topics.ts'
 import { requireNoOpenTransaction } from './transactions.ts'
 import { requestWait, restoreWait, type Wait, writeWaitId } from './waits.ts'
+import { Watermarks } from './watermarks.ts'
 
 export interface WorkerOptions {
   readonly topology: Topology
@@ -89,6 +90,7 @@ export class Worker {
   readonly #outputRetention: OutputRetention
   readonly #layouts = new Map<string, Layout>()
   readonly #dependencies: readonly Dependencies[]
+  readonly #watermarks: Watermarks
   /**
    * The tasks assigned to this instance, some of which may need to be reopened. Undefined from the
    * start of a rebalance until `open` has read its result.
@@ -107,6 +109,7 @@ export class Worker {
     this.#keyPartitions = new KeyPartitions(options)
     this.#outputRetention = new OutputRetention(options)
     this.#dependencies = dependenciesOf(options.topology)
+    this.#watermarks = new Watermarks(options, this.#dependencies)
     this.#purgedAt = options.clock.monotonic()
   }
 
@@ -119,8 +122,9 @@ export class Worker {
     return Array.from(this.#tasks.values(), ({ active }) => active)
   }
 
-  callWaits(): Wait[] {
-    return [...this.#groups.values()].flatMap((group) => group.callWaits())
+  waits(): Wait[] {
+    const calls = [...this.#groups.values()].flatMap((group) => group.callWaits())
+    return [...calls, ...this.#watermarks.waits(this.tasks())]
   }
 
   /**
@@ -201,6 +205,7 @@ export class Worker {
     for (const key of this.#assignedKeys)
       if (!keys.has(key)) this.#options.monitor.end(writeWaitId(key))
     this.#assignedKeys = keys
+    this.#watermarks.noteAssignment(assigned)
     const spare = standbyTasks()
       .flatMap((id) => tasks.get(id) ?? [])
       .filter((task) => !assigned.includes(task))
@@ -260,6 +265,7 @@ export class Worker {
     const errors = [...failures.values()]
     if (errors.some(needsAssignment)) consumer.rejoin()
     if (errors.length > 0) throw errors.find(isFinal) ?? errors[0]
+    this.#watermarks.refresh(this.tasks())
     this.#round++
     for (const group of groups) group.endRound(this.#round)
     if (!this.tasks().some((task) => task.hasInput())) this.#options.drops.caughtUp()
@@ -375,7 +381,7 @@ export class Worker {
         stores,
         layout: getOrCreate(this.#layouts, topic, () => layoutOf(this.#options, topic)),
       })
-      const parts = { planned, task, replicas, describeInput }
+      const parts = { planned, task, replicas, describeInput, watermarks: this.#watermarks }
       active = new ActiveTask({ ...this.#options, ...parts })
       await active.open()
     } catch (error) {

@@ -55,6 +55,8 @@ export class RecentEntries implements Expiry {
   #newest: number
   /** The highest time of an entry that the changelog has. An operator may log a change later. */
   #newestLogged: number
+  /** Undefined in a standby, which does not know the stream time. */
+  #timeLimit: number | undefined
   #removedBefore = -Infinity
   #restoredWithoutTombstone = 0
   #serial = 0
@@ -77,7 +79,15 @@ export class RecentEntries implements Expiry {
 
   /** Entries before this time have expired. */
   get expiredBefore(): number {
-    return this.#newest - this.#retentionMs
+    return Math.min(this.#newest, this.#timeLimit ?? Infinity) - this.#retentionMs
+  }
+
+  get newest(): number {
+    return this.#newest
+  }
+
+  limitTime(time: number): void {
+    this.#timeLimit = time
   }
 
   get removedBefore(): number {
@@ -120,7 +130,8 @@ export class RecentEntries implements Expiry {
     if (stored !== null) this.noteLogged(key.time)
     if (stored === null && key.time < this.expiredBefore) this.#restoredWithoutTombstone = 0
     const isOverdue = ++this.#restoredWithoutTombstone > MAX_RECORDS_WITHOUT_TOMBSTONE
-    if (isOverdue && this.#olderEntries === null) this.removeExpired(() => undefined)
+    if (isOverdue && this.#olderEntries === null && this.#timeLimit !== undefined)
+      this.removeExpired(() => undefined)
   }
 
   noteLogged(time: number): void {
@@ -129,7 +140,7 @@ export class RecentEntries implements Expiry {
 
   /** Removes some entries that logged ones have expired, and calls `removed` with each key. */
   removeExpired(removed: (key: TimedKey) => void): void {
-    const expiredBefore = Math.min(this.#newest, this.#newestLogged) - this.#retentionMs
+    const expiredBefore = Math.min(this.expiredBefore, this.#newestLogged - this.#retentionMs)
     for (let left = SWEEP_ENTRIES; left > 0; left--) {
       const first = this.#byTime.first()
       if (first === undefined || first.time >= expiredBefore)

@@ -39,6 +39,10 @@ export interface Expiry {
   /** Entries before this time may have been removed, in this run or an earlier one. */
   readonly removedBefore: number
   noteRemoved(time: number): void
+  /** The highest time that an entry has had. */
+  readonly newest: number
+  /** Lets entries expire as if none were later than `time`. */
+  limitTime(time: number): void
 }
 
 export interface Serialized {

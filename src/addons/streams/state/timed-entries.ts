@@ -1,7 +1,6 @@
-// The on-disk layout of window and session stores. Entries are looked up by key and time, and
-// expire when a later entry is more than the retention time ahead. Each entry is stored twice: with
-// its value in a key index, and without it in a time index. RecentEntries is in front of this
-// class.
+// The on-disk layout of window and session stores. Entries are looked up by key and time. Each
+// entry is stored twice: with its value in a key index, and without it in a time index.
+// RecentEntries is in front of this class, and decides which entries have expired.
 import { type Entries, numberEntry, TIME_KEY_LENGTH, timeAt, timeKey } from './entries.ts'
 import type { Stored } from './state-store.ts'
 
@@ -62,7 +61,7 @@ export class TimedEntries {
   }
 
   get(key: TimedKey): Stored | null {
-    return key.time < this.#oldest() ? null : this.#entries.get(keyIndexKey(key))
+    return this.#entries.get(keyIndexKey(key))
   }
 
   set(key: TimedKey, stored: Stored | null): void {
@@ -84,7 +83,7 @@ export class TimedEntries {
     if (time < this.#sweptTime) this.#sweptUpTo = BY_TIME
   }
 
-  /** Raises the newest time, which lets older entries expire. */
+  /** Raises the newest time. */
   advanceTo(time: number): void {
     if (time <= this.#newest) return
     this.#newest = time
@@ -101,12 +100,11 @@ export class TimedEntries {
     }
   }
 
-  /** Returns the entries that have not expired, ordered by key and then by time. */
+  /** Returns the entries, ordered by key and then by time. */
   *byKey(): IterableIterator<TimedEntry> {
     for (const [key, stored] of this.#entries.range(BY_KEY, BY_KEY_END)) {
       const at = key.length - 2 * TIME_KEY_LENGTH
       const time = timeAt(key, at)
-      if (time < this.#oldest()) continue
       yield {
         id: unescapeKey(key.slice(1, at)),
         time,
@@ -126,12 +124,8 @@ export class TimedEntries {
     }
   }
 
-  #oldest(): number {
-    return this.#newest - this.#retentionMs
-  }
-
   #timeKeyRange(from: number, to: number): [low: string, high: string] {
-    return [timeKey(Math.ceil(Math.max(from, this.#oldest()))), timeKey(Math.floor(to) + 1)]
+    return [timeKey(Math.ceil(from)), timeKey(Math.floor(to) + 1)]
   }
 
   /** Removes some entries before `oldest`, if a sweep is due, and calls `removed` for each. */

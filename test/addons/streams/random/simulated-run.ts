@@ -55,7 +55,7 @@ export async function simulate(
     for (const [name, store] of task.stores)
       for (const { key, value, timestamp } of logOf(`${name}-changelog`))
         store.restore(key, value, timestamp)
-    for (const [name, ms] of committed.times) task.observedTimes.set(name, { ms })
+    for (const [name, ms] of committed.times) task.observedTime(name).ms = ms
     task.start()
     return { part, task, outbox, committed }
   }
