@@ -5,7 +5,7 @@ import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { TopicWatch } from '../../../src/addons/streams/runtime/topic-watch.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 import { sampleAt } from '../../support/sample-at.ts'
-import { virtualStage } from './virtual-stage.ts'
+import { acceptanceIn, virtualStage } from './virtual-stage.ts'
 import { fullTest } from '../../support/full-test.ts'
 
 const CHANGELOG = 'app-counts-changelog'
@@ -62,13 +62,27 @@ test.each(GUARANTEES)(
   },
 )
 
-test('a recreated source topic is read from the beginning, and the state is kept', async () => {
+test('a recreated source topic stops a job that has counted it, until that is accepted', async () => {
+  const { run, send, remove, create, admin, cluster, messages, failures, values } =
+    await virtualStage({ in: 2, out: 1 })
+  await send('in', ['a'])
+  await run(defineCounts)
+  await remove('in')
+  await create('in', 2)
+  admin.invalidateTopic('in')
+  await send('in', ['a'])
+  await cluster.pass(10_000)
+  expect([failures, await values('out')]).toMatchObject([[{ code: 'CHANGED' }], ['1']])
+  await run(defineCounts, acceptanceIn(messages.at(-1)!))
+  expect([failures.length, await values('out')]).toEqual([1, ['1', '2']])
+})
+
+test('a job continues if a reset has emptied its stores and recreated its source', async () => {
   const { kafka, client, results, failed, count } = await counting()
   await deleteTopics(client, ['in'])
-  await kafka.createTopic('in', 2)
+  await kafka.reset()
   await count()
-  expect(await results(2)).toEqual(['a=1', 'a=2'])
-  expect(failed).not.toHaveBeenCalled()
+  expect([await results(1), failed.mock.calls]).toEqual([['a=1'], []])
 })
 
 fullTest(

@@ -58,9 +58,10 @@ export class Planner {
     }
     const missing = this.#plan.internalTopics.filter(({ name }) => this.isNew(name))
     await createInternalTopics(client, missing)
+    this.#missing = new Set()
   }
 
-  /** Returns true for an internal topic that did not exist when this instance started. */
+  /** Returns true for an internal topic that `prepareTopics` has yet to create. */
   isNew(topic: string): boolean {
     return this.#missing.has(topic)
   }

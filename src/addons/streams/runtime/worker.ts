@@ -70,6 +70,8 @@ export interface WorkerOptions {
   readonly counts: RecordCounts
   /** Returns the standby tasks that the group has assigned to this instance. */
   readonly standbyTasks: () => readonly string[]
+  /** Rejects if the stores and the committed offsets no longer fit together. */
+  readonly checkState: () => Promise<void>
   /** Retries an operation on retriable errors. */
   readonly persist: <T>(work: () => Promise<T>) => Promise<T>
   readonly warn: (message: string, error: unknown) => void
@@ -100,6 +102,8 @@ export class Worker {
   #assignedKeys = new Set<number | string>()
   /** The output topics that are known to exist. */
   readonly #knownOutputTopics = new Set<string>()
+  /** The ID that each input topic had when it was last checked. */
+  readonly #inputIds = new Map<string, string>()
   #purgedAt: number
   /** The number of successful calls of `work`. */
   #round = 0
@@ -162,6 +166,7 @@ export class Worker {
       const task = fits && (await known.active.isCurrent()) ? known : await this.#open(planned)
       const { partition, positions } = task.active
       for (const [topic, { next, topicId }] of positions) {
+        await this.#checkInput(topic, topicId)
         drops.noteTopic(topic, topicId)
         consumer.seek({ topic, partition }, next)
       }
@@ -172,6 +177,12 @@ export class Worker {
     const flushes = await Promise.allSettled(groups.map((group) => group.flush()))
     for (const flush of flushes) if (flush.status === 'rejected') throw flush.reason
     return true
+  }
+
+  /** Rejects if an input topic was recreated under stores that have counted its old records. */
+  async #checkInput(topic: string, topicId: string): Promise<void> {
+    if ((this.#inputIds.get(topic) ?? topicId) !== topicId) await this.#options.checkState()
+    this.#inputIds.set(topic, topicId)
   }
 
   #isOpen(): boolean {
@@ -292,6 +303,8 @@ export class Worker {
         return Promise.all(this.tasks().map((task) => task.verifyStores()))
       }
       if ((await monitor.during(wait, persist(verify))).includes(false)) return false
+      for (const { topic, topicId } of polled)
+        await monitor.during(wait, this.#checkInput(topic, topicId))
     }
     await this.#keyPartitions.check(polled)
     for (const fetched of polled) {

@@ -258,7 +258,7 @@ async function playHistory(
   await send()
   const before = await stage.snapshot()
   await run()
-  if (stage.failures.at(-1)?.message.startsWith('Cannot start'))
+  if (stage.failures.at(-1)?.message.startsWith('Cannot run'))
     assert.deepEqual(await stage.snapshot(), before, 'a rejected start changes nothing')
 
   const isRepeating = ['reset all topics', 'delete the group'].includes(changes[0]!)

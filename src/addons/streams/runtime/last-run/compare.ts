@@ -46,7 +46,7 @@ function describe(id: string, changes: readonly Change[], accepted: readonly str
   const list = Array.from(names, (name) => `'${name}'`).join(', ')
   const isAcceptable = open.some(({ acceptance }) => acceptance !== undefined)
   return [
-    `Cannot start ${id}, because its results would be wrong:`,
+    `Cannot run ${id}, because its results would be wrong:`,
     ...items,
     ...(isAcceptable ? [`To accept, pass the option acceptChanges: [${list}].`] : []),
     `To start again with empty stores, ${START_AGAIN}.`,
