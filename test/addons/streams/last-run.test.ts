@@ -648,6 +648,17 @@ describe('after partitions were added to a running job', () => {
   })
 })
 
+test('deleting the group and the internal topics by hand starts a job again', async () => {
+  const stage = await virtualStage({ in: 1, out: 1 })
+  await stage.send('in', ['a', 'b'])
+  await stage.run(counting)
+  await stage.close()
+  for (const words of ['groups delete app', 'topics delete app-n-changelog'])
+    await samsa(stage, `samsa ${words} ${AT_STAGE}`)
+  await stage.run(counting)
+  expect([await stage.values('out'), stage.messages]).toEqual([['1', '2', '1', '2'], []])
+})
+
 describe('reset()', () => {
   const totals = (name, as) => (builder) =>
     write(

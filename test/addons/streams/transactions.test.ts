@@ -83,25 +83,30 @@ test('a single development broker needs no replicas, even if its coordinator is 
 describe('without transactions', () => {
   const ADVICE = /Cannot use transactions.*processingGuarantee: 'at_least_once'/
 
-  /** Returns the error of start(), how long it took, and whether the alternatives start. */
-  async function outcomeOn({ cluster, pass }: Awaited<ReturnType<typeof startHarness>>) {
-    const start = async (define, more = {}) => {
-      const builder = new StreamsBuilder()
-      define(builder)
-      const where = {
-        bootstrapServers: `127.0.0.1:${clientPort(1)}`,
-        clock: cluster.clock,
-        [NETWORK]: cluster.wires.shared,
-      }
-      const streams = new KafkaStreams(builder.build(), {
-        applicationId: 'app',
-        ...where,
-        ...SILENT,
-        ...more,
-      })
-      await pass(streams.start(), 90_000)
-      await pass(streams.close())
+  type Harness = Awaited<ReturnType<typeof startHarness>>
+
+  async function startOn({ cluster, pass }: Harness, define, more = {}) {
+    const builder = new StreamsBuilder()
+    define(builder)
+    const where = {
+      bootstrapServers: `127.0.0.1:${clientPort(1)}`,
+      clock: cluster.clock,
+      [NETWORK]: cluster.wires.shared,
     }
+    const streams = new KafkaStreams(builder.build(), {
+      applicationId: 'app',
+      ...where,
+      ...SILENT,
+      ...more,
+    })
+    await pass(streams.start(), 90_000)
+    await pass(streams.close())
+  }
+
+  /** Returns the error of start() and how long it took, and checks that the alternatives start. */
+  async function outcomeOn(harness: Harness) {
+    const { cluster } = harness
+    const start = (define, more = {}) => startOn(harness, define, more)
     const from = cluster.clock.monotonic()
     const error = await start(counting).catch((thrown) => thrown)
     const tookMs = cluster.clock.monotonic() - from
@@ -130,6 +135,16 @@ describe('without transactions', () => {
     )
     expect(message).toContain('replication.factor is 3, but the number of brokers is 2')
     expect(tookMs).toBeLessThan(2000)
+  })
+
+  test('a broker that is down is no proof of too few brokers', async () => {
+    const harness = await harnessWith(
+      'transaction.state.log.replication.factor=2',
+      'transaction.state.log.min.isr=1',
+      'samsa.auto.create.wait=false',
+    )
+    await harness.cluster.stop(2)
+    await startOn(harness, counting)
   })
 
   test('a low transaction.max.timeout.ms fails the start at once', async () => {

@@ -29,6 +29,9 @@ export const MATRIX_SETTINGS = [
   'log.index.size.max.bytes=4096',
   'offsets.topic.num.partitions=1',
   'offsets.topic.replication.factor=2',
+  'transaction.state.log.replication.factor=2',
+  'transaction.state.log.min.isr=1',
+  'transaction.state.log.num.partitions=1',
   'quota.window.num=2',
 ]
 

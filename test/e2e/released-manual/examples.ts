@@ -11,12 +11,8 @@ const SNIPPET_TESTS = [
   'test/protocol/docs.test.ts',
   'test/addons/streams/docs.test.ts',
 ]
-/** These files have one test of the manual among others. */
-const MIXED_TESTS = [
-  'test/addons/lab/lesson.test.ts',
-  'test/addons/streams/last-run.test.ts',
-  '--testNamePattern=the manual lists|the guide.s commands',
-]
+/** This file has one test of the manual among others. */
+const MIXED_TESTS = ['test/addons/lab/lesson.test.ts', '--testNamePattern=the manual lists']
 const VITEST = ['npx', 'vitest', 'run', '--reporter=tap-flat']
 
 export const HARNESSES: Readonly<Record<string, readonly string[]>> = {

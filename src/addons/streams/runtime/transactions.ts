@@ -3,6 +3,7 @@ import { InitProducerId } from '../../../../protocol/api/22-init-producer-id.ts'
 import { TxnOffsetCommit } from '../../../../protocol/api/28-txn-offset-commit.ts'
 import { RESOURCE_BROKER } from '../../../../protocol/codes.ts'
 import { errors } from '../../../../protocol/errors.ts'
+import { createTopics } from '../../../client/admin.ts'
 import { describeConfigs } from '../../../client/configs.ts'
 import {
   type Client,
@@ -64,13 +65,14 @@ export async function requireTransactions(client: Client, applicationId: string)
   try {
     await new Coordinator(client, 'transaction', transactionalId, { patienceMs: 0 }).find()
   } catch (error) {
-    if (hasCode(error, errors.COORDINATOR_NOT_AVAILABLE)) await requireEnoughBrokers(client)
+    if (hasCode(error, errors.COORDINATOR_NOT_AVAILABLE))
+      await requireEnoughBrokers(client, applicationId)
     throw error
   }
 }
 
 /** A broker creates the state topic at the first lookup, but only with all of its replicas. */
-async function requireEnoughBrokers(client: Client): Promise<void> {
+async function requireEnoughBrokers(client: Client, applicationId: string): Promise<void> {
   const { brokers, topics } = await client.metadata([STATE_TOPIC])
   if (topics[0]?.errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION || brokers.length === 0) return
   const broker = String(brokers[0]!.nodeId)
@@ -81,6 +83,10 @@ async function requireEnoughBrokers(client: Client): Promise<void> {
   if (brokers.length === 1 && profile?.value === 'development') return
   const needed = Number(factor?.value ?? 0)
   if (needed <= brokers.length) return
+  // A broker that is down can get a replica too, so only the controller knows for certain.
+  const probe = { name: `${applicationId}-replicas`, numPartitions: 1, replicationFactor: needed }
+  const [result] = await createTopics(client, [probe], { validateOnly: true })
+  if (result?.errorCode !== errors.INVALID_REPLICATION_FACTOR) return
   throw noTransactionsError(
     `${REPLICATION_FACTOR} is ${needed}, but the number of brokers is ${brokers.length}`,
     'Start more brokers, or lower that setting and transaction.state.log.min.isr',
