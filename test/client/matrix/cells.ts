@@ -176,7 +176,8 @@ export const CELLS: Readonly<Record<string, Cell>> = {
     const builder = new StreamsBuilder()
     const stream = builder.stream(scene.input, text).filter((_, value) => value!.includes('-'))
     stream.to(output, text)
-    stream.groupByKey().count()
+    // A count would stop the application when its input is recreated.
+    stream.toTable()
     const running = new Promise((_, failed) => {
       const options = {
         applicationId: `${scene.name}-app`,
