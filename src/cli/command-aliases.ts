@@ -16,6 +16,8 @@ export interface FoundCommand {
   readonly alias?: Alias & { readonly matched: string }
 }
 
+/** These are searched first, because loading all commands takes longer than running one. */
+const EVERYDAY_COMMANDS = ['topics', 'produce', 'consume', 'groups']
 const OTHER_PROGRAMS = ['kcat', 'kafkacat', 'rpk', 'kafkactl']
 /** The options with a value that other tools accept before the command or its action. */
 const GLOBAL_OPTION = /^(-b|-X|--brokers|--bootstrap-server|--command-config)(=.*)?$/s
@@ -71,16 +73,8 @@ export async function findCommand(
   // The other commands are loaded only if this line is not Samsa's own.
   if (own && !isUnknownAction(await own.declaration?.(), rest[0]))
     return { name, words: name === typed[0] ? typed.slice(1) : rest }
-  const declarations = await Promise.all(commands.map(async (each) => each.declaration?.()))
-  const rows = declarations.flatMap((each) =>
-    (each?.aliases?.commands ?? []).map((row) => ({ owner: each!.name, row })),
-  )
-  const [found] = [...rows, ...OTHER_JOBS.map((row) => ({ owner: '', row }))]
-    .flatMap((each) => {
-      const matched = matchedWords(each.row.typed, words)
-      return matched === undefined ? [] : [{ ...each, matched }]
-    })
-    .toSorted((a, b) => b.matched.length - a.matched.length)
+  const everyday = commands.filter((command) => EVERYDAY_COMMANDS.includes(command.name))
+  const found = (await longestMatch(everyday, words)) ?? (await longestMatch(commands, words))
   // A word after an unknown option may be a password, which the error must not repeat.
   if (found === undefined)
     return (await scriptNamed(name, rest)) ?? { name: own ? name : line[0]!, words: rest }
@@ -93,6 +87,19 @@ export async function findCommand(
     words: [...row.means.split(' ').filter(Boolean), ...remaining],
     alias: { ...row, matched: matched.join(' ') },
   }
+}
+
+async function longestMatch(commands: readonly Command[], words: readonly string[]) {
+  const declarations = await Promise.all(commands.map(async (each) => each.declaration?.()))
+  const rows = declarations.flatMap((each) =>
+    (each?.aliases?.commands ?? []).map((row) => ({ owner: each!.name, row })),
+  )
+  return [...rows, ...OTHER_JOBS.map((row) => ({ owner: '', row }))]
+    .flatMap((each) => {
+      const matched = matchedWords(each.row.typed, words)
+      return matched === undefined ? [] : [{ ...each, matched }]
+    })
+    .toSorted((a, b) => b.matched.length - a.matched.length)[0]
 }
 
 function isUnknownAction(declaration: CommandDeclaration | undefined, word = ''): boolean {

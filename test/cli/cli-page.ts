@@ -112,7 +112,7 @@ Error messages go to standard error. Some commands have additional rules:
 | \`run\` | The exit code of your command. It is 127 if the command cannot be started, and 128 plus the signal number if a signal ends it. |
 | \`ready\` | 1 if the broker is not ready. |
 | \`status\` | 1 if no broker is running, or if it is starting, stopping or not responding. |
-| \`stop\` | 0 also if no broker was running. |
+| \`stop\` | 0 also if no broker was running, and 1 if the project has a cluster or a broker in the foreground. |
 | \`produce\` | 1 if any line was not sent. |
 | \`consume\` | 1 if a key or value could not be decoded with its schema. |
 | \`log verify\` | 1 if it finds an error or a warning. |

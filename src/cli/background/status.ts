@@ -9,9 +9,15 @@ import {
   requestStatus,
   STATUS_TIMEOUT_MS,
 } from '../shared/background-control.ts'
-import { BY_ADDRESS, commandFor, DIRECTORY_OPTION, isInUse, selectedDirectory } from './directory.ts'
+import {
+  BY_ADDRESS,
+  commandFor,
+  DIRECTORY_OPTION,
+  isInUse,
+  selectedDirectory,
+} from './directory.ts'
 import { logPath } from '../shared/background-log.ts'
-import { hintAtCluster } from '../shared/project-broker.ts'
+import { clusterAdvice } from '../shared/project-broker.ts'
 
 export const statusDeclaration = {
   name: 'status',
@@ -26,7 +32,11 @@ export const statusDeclaration = {
   examples: ['samsa status', 'samsa status --data-dir /tmp/kafka --json'],
   aliases: {
     commands: [{ typed: 'ps', means: '' }],
-    options: [{ typed: '-a|--all', means: '' }, { typed: '--format json', means: '--json' }, BY_ADDRESS],
+    options: [
+      { typed: '-a|--all', means: '' },
+      { typed: '--format json', means: '--json' },
+      BY_ADDRESS,
+    ],
   },
 } as const satisfies CommandDeclaration
 
@@ -44,7 +54,8 @@ export async function status(context: CommandContext, words: readonly string[]):
   } else if ('pid' in found) context.out(describe(found, absolute))
   else context.out(withProgramName(explain(context, found.state, directory), context.program))
   if (found.state === 'stopped' && options['data-dir'] === undefined) {
-    await hintAtCluster(context, 'status', 'shows its nodes')
+    const advice = await clusterAdvice(context, 'status')
+    if (advice) context.error(`${withProgramName(advice, context.program)}\n`)
   }
   return found.state === 'running' || found.state === 'foreground' ? 0 : EXIT_FAILURE
 }

@@ -5,8 +5,14 @@ import type { CommandContext } from '../shared/context.ts'
 import { hasSignals, isAlive } from '../../platform/signals.ts'
 import { ControlTimeout } from '../process/control-channel.ts'
 import { requestStop, STOP_TIMEOUT_MS, type StopResult } from '../shared/background-control.ts'
-import { BY_ADDRESS, commandFor, DIRECTORY_OPTION, isInUse, selectedDirectory } from './directory.ts'
-import { hintAtCluster } from '../shared/project-broker.ts'
+import {
+  BY_ADDRESS,
+  commandFor,
+  DIRECTORY_OPTION,
+  isInUse,
+  selectedDirectory,
+} from './directory.ts'
+import { clusterAdvice } from '../shared/project-broker.ts'
 
 const DELETE_DATA = "To delete the data, run 'samsa stop' and remove the folder samsa-data."
 
@@ -21,7 +27,10 @@ export const stopDeclaration = {
   aliases: {
     commands: [
       { typed: 'down', means: '' },
-      { typed: 'kill|shutdown|kafka-server-stop|kafka-server-stop.sh', advice: "Use 'samsa stop'." },
+      {
+        typed: 'kill|shutdown|kafka-server-stop|kafka-server-stop.sh',
+        advice: "Use 'samsa stop'.",
+      },
       { typed: 'purge|prune|clean', advice: DELETE_DATA },
     ],
     options: [{ typed: '-v|--volumes', advice: DELETE_DATA }, BY_ADDRESS],
@@ -49,8 +58,9 @@ export async function stop(context: CommandContext, words: readonly string[]): P
           'to stop it.',
       )
     }
+    const advice = options['data-dir'] === undefined && (await clusterAdvice(context, 'stop'))
+    if (advice) throw new StartFailure(advice)
     context.out(`No broker is running in the background in ${directory}.\n`)
-    if (options['data-dir'] === undefined) await hintAtCluster(context, 'stop', 'stops it')
     return 0
   }
   await waitForExit(context, result)

@@ -12,7 +12,6 @@ import { type BrokerWait, waitForBroker } from './broker-wait.ts'
 import type { CommandContext } from './context.ts'
 import { sandboxAdvice } from '../../net/denied-sockets.ts'
 import { IDENTIFY_TIMEOUT_MS, otherClusterProblem } from '../../client/advertised.ts'
-import { hintAtCluster } from './project-broker.ts'
 
 export const CONNECTION_OPTIONS = {
   'bootstrap-server': {
@@ -59,7 +58,6 @@ export async function withClient<Result>(
   const { clock, commandConfig } = context
   const onOutage = ({ message }: Error): void => {
     context.error(`samsa: ${message}; retrying\n`)
-    void hintAtCluster(context, 'status', 'shows whether its nodes are up')
   }
   const target = { bootstrap, commandConfig, isExplicit: servers !== undefined }
   const cluster = { network, bootstrap, target }

@@ -54,13 +54,16 @@ export async function brokerIn(
   )
 }
 
-/** Names a `samsa cluster` action if the project has a running cluster. */
-export async function hintAtCluster(context: CommandContext, action: string, effect: string) {
+/** Returns advice that names a `samsa cluster` action if the project has a running cluster. */
+export async function clusterAdvice(
+  context: CommandContext,
+  action: string,
+): Promise<string | undefined> {
   const folder = projectFolder(context)
   const directory = join(folder, CLUSTER_DIRECTORY)
-  if (!(await context.fs.isHeld(directory).catch(() => false))) return
-  const command = `${context.program} cluster ${action}${folder === '.' ? '' : ` -d ${directory}`}`
-  context.error(`A cluster is running in ${directory}. '${command}' ${effect}.\n`)
+  if ((await cluster(context, directory)) === undefined) return undefined
+  const option = folder === '.' ? '' : ` --data-dir ${directory}`
+  return `A cluster is running in ${directory}. Use 'samsa cluster ${action}${option}'.`
 }
 
 /** The path is relative, because the path of a control socket has a length limit. */

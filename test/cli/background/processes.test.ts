@@ -1,5 +1,6 @@
 // Tests background brokers as real processes, in project folders of their own.
-import { execFile } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -7,6 +8,7 @@ import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { requestStatus } from '../../../src/cli/shared/background-control.ts'
 import { processOf } from '../../../src/platform/process-table.ts'
 import { MAX_SERVER_LOG_BYTES } from '../../../src/cli/start/server-log.ts'
+import { clusterPort } from '../../security/running-command.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { samsaProgram } from '../../support/samsa-process.ts'
 import { fullTest } from '../../support/full-test.ts'
@@ -106,10 +108,35 @@ test("commands in a subfolder use the project's broker", async () => {
   fs.mkdirSync(path.join(inner, '.git'), { recursive: true })
   expect((await samsa(inner, ['stop'])).out).toContain('No broker is running')
 
+  expect((await samsa(sub, [...START, '--port', port])).error).toContain('already running')
   expect((await samsa(sub, ['status'])).code).toBe(0)
   expect((await samsa(sub, ['stop'])).out).toBe('Stopped the broker in ../../samsa-data.\n')
   await hasExited()
 })
+
+fullTest(
+  "commands in a subfolder use the project's cluster, which stop leaves running",
+  async () => {
+    const folder = newFolder()
+    const port = await clusterPort()
+    const words = `cluster start --nodes 1 --port ${port} --no-console --json`.split(' ')
+    const launcher = spawn(process.execPath, [program, ...words], { cwd: folder })
+    const closed = once(launcher, 'close')
+    onTestFinished(async () => {
+      launcher.kill()
+      await closed
+    })
+    await once(launcher.stdout, 'data')
+    const sub = path.join(folder, 'sub')
+    fs.mkdirSync(sub)
+    const { code, error } = await samsa(sub, ['stop'])
+    expect([code, error]).toEqual([
+      1,
+      expect.stringContaining('cluster stop --data-dir ../samsa-cluster'),
+    ])
+    expect((await samsa(sub, ['ready'])).out).toBe(`ready at localhost:${port}\n`)
+  },
+)
 
 fullTest("a command fails if the project's broker does not respond", async () => {
   const folder = newFolder()
