@@ -7,6 +7,7 @@ import { systemRandom } from '../../base/random.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { runCommand } from './commands.ts'
 import type { CommandContext } from './shared/context.ts'
+import { inputFile } from './process/input-file.ts'
 import { thisMachine } from './process/machine.ts'
 import { type Invocation, programAnywhere, programName } from '../platform/shell.ts'
 import { launcherSignal } from '../platform/signals.ts'
@@ -65,6 +66,7 @@ function contextOfProcess(): CommandContext {
     isOutputTerminal: tty.isatty(1),
     isErrorTerminal: tty.isatty(2),
     input: () => process.stdin,
+    inputFile,
     ready: notifyLauncher,
     tellLauncher,
     screen: () => ({

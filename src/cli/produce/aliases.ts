@@ -14,7 +14,11 @@ export const PRODUCE_ALIASES: Aliases = {
   },
   commands: [
     { typed: 'topic|topics produce', means: '' },
-    { typed: '-P', means: '', defaults: [{ adds: '--partitioner crc32', unless: ['--partitioner'] }] },
+    {
+      typed: '-P',
+      means: '',
+      defaults: [{ adds: '--partitioner crc32', unless: ['--partitioner'] }],
+    },
     { typed: 'send|publish|write|producer', advice: "Use 'samsa produce'." },
   ],
   options: [

@@ -26,7 +26,7 @@ import { GENERATE_OPTIONS, generationOf } from './generate-options.ts'
 import { checkKey, withFixedKey } from './fixed-key.ts'
 import { generatedRecords, readKeys } from './generated-input.ts'
 import { lineRecords } from './line-input.ts'
-import { warnOfOldTimestamps } from './old-timestamps.ts'
+import { generatedPreview, previewContext, withTimestampCheck } from './old-timestamps.ts'
 import { type InputRecord, Sender } from './sender.ts'
 import { sizeLimitOf } from './size-limit.ts'
 
@@ -103,6 +103,9 @@ const WITH_FILES = { ...produceDeclaration, operands: ['TOPIC', '[FILE...]'] } a
 
 type Options = Arguments<typeof produceDeclaration>['options']
 
+type Batches = AsyncIterable<Iterable<InputRecord>>
+type Preview = ReturnType<typeof generatedPreview>
+
 export async function produce(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options: given, operands } = parseArguments(WITH_FILES, words)
   const { options, impliedRegistry } = await withOwnRegistry(context, given)
@@ -117,15 +120,7 @@ export async function produce(context: CommandContext, words: readonly string[])
   const form = generation ? undefined : formOf(options)
   const readsLines = (generation ?? form) === undefined
   const placeRecord = recordOptions(options)
-  const sending = {
-    acks: acksOf(options.acks),
-    compression: compressionOf(options.compression),
-    partitioner: partitionerOf(options.partitioner),
-    codecs: new Codecs(),
-    hasOwnPartitions: options.partition === undefined,
-    ...(options['random-seed'] !== undefined && { roundRobinStart: 0 }),
-    unit: generation ? 'record' : 'line',
-  } as const
+  const sending = senderOptions(context, options, generation ? 'record' : 'line')
   const stop = new DeferredStop(context)
   const exitCode = await withClient(
     withCommandConfig(context, options['command-config']),
@@ -139,18 +134,19 @@ export async function produce(context: CommandContext, words: readonly string[])
         sending.compression === 'none' ? sizeLimitOf(client, topic) : Infinity
       const registry = options['schema-registry']
       const keys = generation && (await readKeys(context, client, generation, registry))
-      const sender = new Sender(context, client, topic, sending)
-      const send = async (batches: AsyncIterable<Iterable<InputRecord>>): Promise<number> => {
-        let uncheckedStartMs = generation?.startMs
+      const partitioning = { partitioner: sending.partitioner, roundRobin: sending.roundRobinStart }
+      const destination = { client, topic, partitioning, applyOptions }
+      const send = async (input: Batches, preview?: Preview): Promise<number> => {
+        const hasTimestamps = json || form !== undefined || generation?.startMs !== undefined
+        const batches = hasTimestamps
+          ? await withTimestampCheck(destination, input, preview)
+          : input
+        const sender = new Sender(context, client, topic, sending)
         try {
           for await (const batch of batches) {
             await sender.send(batch, applyOptions)
             // The broker would reject the remaining generated records for the same reason.
             if (generation && sender.rejected > 0) break
-            // The first batch may have created the topic.
-            if (uncheckedStartMs !== undefined)
-              await warnOfOldTimestamps(context, client, topic, uncheckedStartMs)
-            uncheckedStartMs = undefined
             if (!readsLines) sender.showProgress()
           }
         } finally {
@@ -158,16 +154,35 @@ export async function produce(context: CommandContext, words: readonly string[])
         }
         return sender.rejected === 0 ? 0 : EXIT_FAILURE
       }
-      if (generation) return send(generatedRecords(context, generation, writers!, keys))
-      if (form) return send(fileRecords(context, form, { encoders, lookUpSizeLimit, stop }))
-      const sendLines = (input: AsyncIterable<Uint8Array>) =>
-        send(lineRecords({ ...context, input: () => input }, options, encoders))
-      if (!context.isInteractive) return sendLines(context.input())
+      if (generation)
+        return send(
+          generatedRecords(context, generation, writers!, keys),
+          generatedPreview(generation),
+        )
+      const read = (from: CommandContext, deferred = new DeferredStop(from)): Batches =>
+        form
+          ? fileRecords(from, form, { encoders, lookUpSizeLimit, stop: deferred })
+          : lineRecords(from, options, encoders)
+      const again = previewContext(context)
+      if (form || !context.isInteractive) return send(read(context, stop), again && read(again))
       context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)
-      return sendInput(context, sendLines)
+      return sendInput(context, (input) => send(read({ ...context, input: () => input })))
     },
   )
   return stop.signal === undefined ? exitCode : exitForSignal(context, stop.signal)
+}
+
+function senderOptions({ random }: CommandContext, options: Options, unit: 'line' | 'record') {
+  return {
+    acks: acksOf(options.acks),
+    compression: compressionOf(options.compression),
+    partitioner: partitionerOf(options.partitioner),
+    codecs: new Codecs(),
+    hasOwnPartitions: options.partition === undefined,
+    roundRobinStart:
+      options['random-seed'] === undefined ? Math.floor(random.float() * 2 ** 20) : 0,
+    unit,
+  }
 }
 
 /**

@@ -46,7 +46,9 @@ export function formOf(options: Options & { readonly json: boolean }): RecordFor
     )
     if (stray === undefined) return undefined
     const keys = stray === 'separator' ? ' To split lines into key and value, pass -k.' : ''
-    throw usageFailure(`--${stray} requires --format, such as --format table, values or lines.${keys}`)
+    throw usageFailure(
+      `--${stray} requires --format, such as --format table, values or lines.${keys}`,
+    )
   }
   if (options.json) throw usageFailure('Cannot use --json with --format. Remove --json.')
   return parseForm(

@@ -1,30 +1,139 @@
-// Warns if --start-time gives generated records timestamps that the topic's retention has passed.
-import type { Client } from '../../client/index.ts'
+// Fails `samsa produce` if the topic's retention would delete its records at once. That happens on a
+// broker that goes by timestamps, if the newest record of a partition is older than retention.ms.
+import { StartFailure } from '../../../base/start-failure.ts'
+import { type Client, listOffsets, type ProducerRecord } from '../../client/index.ts'
+import { partitionFor, type Partitioning } from '../../client/partitioner.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { timestampRetentionMs } from '../../client/retention.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { withProgramName } from '../shared/hints.ts'
+import type { Generation } from './generate-options.ts'
+import type { InputRecord } from './sender.ts'
 
-/** Call this when the topic exists. It stays silent if it cannot read the topic's configuration. */
-export async function warnOfOldTimestamps(
-  context: CommandContext,
-  client: Client,
-  topic: string,
-  startMs: number,
-): Promise<void> {
-  const retentionMs = await timestampRetentionMs(client, topic).catch(() => Infinity)
-  if (context.clock.now() - startMs <= retentionMs) return
-  const alter = printedCommand(
-    client.target,
-    'topics',
-    'alter',
-    topic,
-    '--config',
-    'retention.ms=-1',
-  )
-  context.error(
-    'samsa: Retention may delete these records at once, because --start-time is older than ' +
-      `the retention.ms of ${topic} (${retentionMs}). To keep them, run: ` +
-      `${withProgramName(alter, context.program)}\n`,
-  )
+type Batches = AsyncIterable<Iterable<InputRecord>> | Iterable<Iterable<InputRecord>>
+type ApplyOptions = (record: ProducerRecord) => ProducerRecord
+
+/** Returns a context that reads standard input a second time, in silence, if that is a file. */
+export function previewContext(context: CommandContext): CommandContext | undefined {
+  const input = context.inputFile?.()
+  if (input === undefined) return undefined
+  const stopSignal = () => new Promise<never>(() => undefined)
+  return { ...context, input: () => input, error: () => undefined, stopSignal }
+}
+
+/** Returns a stand-in for the last generated record, which is the newest. */
+export function generatedPreview({ count, rate, startMs }: Generation): Batches | undefined {
+  if (startMs === undefined || count === 0) return undefined
+  const timestamp = startMs + (count - 1) * (rate === undefined ? 1 : 1000 / rate)
+  return [[{ line: count, record: { key: null, value: null, timestamp } }]]
+}
+
+/**
+ * Returns `batches` under a check that fails after the last one. `preview` has the same records,
+ * and is checked before this resolves. Rejects with StartFailure.
+ */
+export async function withTimestampCheck(
+  { client, topic, partitioning, applyOptions }: Destination,
+  batches: AsyncIterable<Iterable<InputRecord>>,
+  preview: Batches | undefined,
+): Promise<AsyncIterable<Iterable<InputRecord>>> {
+  function* noted(check: TimestampCheck, batch: Iterable<InputRecord>): Generator<InputRecord> {
+    for (const input of batch) {
+      const { record } = input
+      if (record !== undefined && !('message' in record)) check.add(applyOptions(record))
+      yield input
+    }
+  }
+  const before = new TimestampCheck(client, topic, partitioning)
+  try {
+    for await (const batch of preview ?? []) {
+      Array.from(noted(before, batch), () => undefined)
+      if (!(await before.update())) return batches
+    }
+  } catch (error) {
+    // Sending reports the invalid input, with the number of records before it.
+    if (!(error instanceof StartFailure)) throw error
+  }
+  await before.rejectIfExpired('Nothing was sent')
+  return (async function* () {
+    const after = new TimestampCheck(client, topic, partitioning)
+    let isNeeded = true
+    for await (const batch of batches) {
+      yield isNeeded ? noted(after, batch) : batch
+      isNeeded &&= await after.update()
+    }
+    await after.rejectIfExpired('The records will not stay')
+  })()
+}
+
+interface Destination {
+  readonly client: Client
+  readonly topic: string
+  /** The state with which the producer starts. */
+  readonly partitioning: Partitioning
+  readonly applyOptions: ApplyOptions
+}
+
+class TimestampCheck {
+  readonly #client: Client
+  readonly #topic: string
+  readonly #partitioning: Partitioning
+  /** The newest timestamp of each partition. */
+  readonly #newest = new Map<number, number>()
+  /** The records of the current batch. */
+  #added: ProducerRecord[] = []
+  /** Undefined until the topic has been described. */
+  #retentionMs: number | undefined
+
+  constructor(client: Client, topic: string, partitioning: Partitioning) {
+    this.#client = client
+    this.#topic = topic
+    this.#partitioning = { ...partitioning }
+  }
+
+  add(record: ProducerRecord): void {
+    this.#added.push(record)
+  }
+
+  /** Call this after each batch. Returns false once it is known that there is nothing to check. */
+  async update(): Promise<boolean> {
+    const records = this.#added
+    this.#added = []
+    if (records.length === 0) return this.#retentionMs !== Infinity
+    try {
+      // Sending would create the topic too, and only then is its retention known.
+      const found = await this.#client.topic(this.#topic, true)
+      this.#retentionMs ??= await timestampRetentionMs(this.#client, this.#topic)
+      for (const { key = null, value, partition, timestamp = -1 } of records) {
+        const index = partitionFor({ key, value, partition }, found, this.#partitioning)
+        if (index >= found.partitions.length) continue
+        // A record without a timestamp is as old as its segment's file.
+        const time = timestamp < 0 ? Infinity : timestamp
+        this.#newest.set(index, Math.max(this.#newest.get(index) ?? 0, time))
+      }
+    } catch {
+      // A producer need not be allowed to describe the topic. Sending reports any other error.
+      this.#retentionMs = Infinity
+    }
+    return this.#retentionMs !== Infinity
+  }
+
+  /** `outcome` says what has become of the records. Rejects with StartFailure. */
+  async rejectIfExpired(outcome: string): Promise<void> {
+    const client = this.#client
+    const topic = this.#topic
+    const retentionMs = this.#retentionMs ?? Infinity
+    const cutoff = client.clock.now() - retentionMs
+    const old = [...this.#newest].flatMap(([index, time]) => (time < cutoff ? index : []))
+    if (old.length === 0) return
+    // A newer record that the partition already has keeps the segment.
+    const newer = await listOffsets(client, topic, old, cutoff)
+    const index = old.find((one) => (newer.get(one) ?? -1) < 0)
+    if (index === undefined) return
+    const alter = ['topics', 'alter', topic, '--config', 'retention.ms=-1']
+    throw new StartFailure(
+      `${outcome}: the newest record for ${topic}-${index} is older than the topic's retention.ms ` +
+        `(${retentionMs}), so retention deletes that partition's records at its next check. To ` +
+        `keep old records, run: ${printedCommand(client.target, ...alter)}`,
+    )
+  }
 }

@@ -98,7 +98,6 @@ export class Sender {
     this.#producer = new Producer({
       client,
       maxPendingBytes: MAX_PENDING_BYTES,
-      roundRobinStart: Math.floor(context.random.float() * 2 ** 20),
       ...sending,
       onRetriableError,
     })

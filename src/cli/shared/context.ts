@@ -60,6 +60,8 @@ export interface CommandContext {
   readonly isErrorTerminal?: boolean
   /** Chunks of standard input. */
   readonly input: () => AsyncIterable<Uint8Array>
+  /** Reads standard input without consuming it. Returns undefined unless it is a regular file. */
+  readonly inputFile?: () => AsyncIterable<Uint8Array> | undefined
   /**
    * Notifies the parent process that this one is ready. `responses` handles the parent's queries.
    */

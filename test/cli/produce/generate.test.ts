@@ -83,7 +83,7 @@ test.each([
   expect([code, error.split('keys repeat').length - 1]).toEqual([0, count])
 })
 
-test('warns of a start time only if retention can delete the records', async () => {
+test('rejects a start time only if retention can delete the records', async () => {
   const config = { 'samsa.record.age': 'timestamp' }
   const broker = await startBroker({ memory: true, port: 0, config })
   onTestFinished(() => broker.stop())
@@ -91,8 +91,8 @@ test('warns of a start time only if retention can delete the records', async () 
   const generate = async (topic, start = '2020-01-01') =>
     (await on(produce, `${topic} --value-schema /a.proto --generate 1500 --start-time ${start}`))
       .error
-  expect((await generate('old')).match(/Retention may delete.*retention.ms=-1/g)).toHaveLength(1)
-  expect(await generate('old', '2h')).not.toContain('Retention')
+  await expect(generate('old')).rejects.toThrow(/Nothing was sent.*retention.ms=-1/s)
+  expect(await generate('old', '2h')).not.toContain('retention')
   const configs = [
     'retention.ms=-1',
     'cleanup.policy=compact',
