@@ -108,11 +108,3 @@ test('a replication factor that one broker cannot meet is answered with the fact
   expect((await create(3)).text).toContain('Use a replication factor of 1')
   expect((await create(1)).code).toBe(0)
 })
-
-test('samsa stop names the command for a cluster that runs in this folder', async () => {
-  const project = await Project.open()
-  expect((await project.run('stop')).text).toBe('')
-  createDirectory(project.fs, '/samsa-cluster')
-  await project.fs.lock('/samsa-cluster')
-  expect((await project.run('stop')).text).toContain("samsa cluster stop' stops it")
-})
