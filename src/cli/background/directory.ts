@@ -18,9 +18,9 @@ export const DIRECTORY_OPTION = {
 } as const
 
 export const BY_ADDRESS: Advice = {
-        typed: '-p|--port|-b|--bootstrap-server',
-        advice: 'Select a background broker by its data directory, with --data-dir DIR.',
-      }
+  typed: '-p|--port|-b|--bootstrap-server',
+  advice: 'Select a background broker by its data directory, with --data-dir DIR.',
+}
 
 /**
  * Returns the directory of --data-dir, or else that of the project. Throws

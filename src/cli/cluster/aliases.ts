@@ -8,7 +8,8 @@ export const CLUSTER_ALIASES: Aliases = {
     { typed: 'cluster ps', means: 'status' },
     {
       typed: 'cluster info|metadata|health',
-      advice: "Use 'samsa cluster status', or for any broker, 'samsa kafka cluster list-endpoints'.",
+      advice:
+        "Use 'samsa cluster status', or for any broker, 'samsa kafka cluster list-endpoints'.",
     },
     { typed: 'cluster config', advice: "Use 'samsa config', or 'samsa kafka configs'." },
   ],

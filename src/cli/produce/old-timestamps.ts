@@ -103,7 +103,7 @@ class TimestampCheck {
       // Sending would create the topic too, and only then is its retention known.
       const found = await this.#client.topic(this.#topic, true)
       this.#retentionMs ??= await timestampRetentionMs(this.#client, this.#topic)
-      for (const { key = null, value, partition, timestamp = -1 } of records) {
+      for (const { key = null, value, partition = null, timestamp = -1 } of records) {
         const index = partitionFor({ key, value, partition }, found, this.#partitioning)
         if (index >= found.partitions.length) continue
         // A record without a timestamp is as old as its segment's file.

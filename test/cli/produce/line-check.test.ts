@@ -3,8 +3,10 @@ import { expect, test } from 'vitest'
 import { LineCheck } from '../../../src/cli/produce/line-check.ts'
 import { Terminal } from '../terminal.ts'
 
-const OWN = '{"topic":"x","partition":0,"offset":0,"timestamp":1,"key":"k","value":"v","headers":[]}'
-const KCAT = '{"topic":"x","partition":0,"offset":0,"tstype":"create","ts":1,"key":null,"payload":"v"}'
+const OWN =
+  '{"topic":"x","partition":0,"offset":0,"timestamp":1,"key":"k","value":"v","headers":[]}'
+const KCAT =
+  '{"topic":"x","partition":0,"offset":0,"tstype":"create","ts":1,"key":null,"payload":"v"}'
 
 test.each([
   ['indented JSON', '', '{\n  "id": 1\n}\n', '--format values'],
