@@ -267,8 +267,6 @@ describe('printed commands', () => {
   /** These texts name an option to add to the user's own command, or the form of a command. */
   const aboutUsage = [
     'samsa consume --json',
-    'samsa export --schema-registry to export these values with their schemas',
-    'samsa export without --schema-registry for it.',
     'samsa groups ${action} GROUP',
     'samsa mirror --overwrite to copy it again',
     'samsa mirror --overwrite to discard their records',

@@ -21,7 +21,7 @@ import {
   groupsOfTopic,
   missingCoordinators,
 } from './groups.ts'
-import { parseImport } from './import.ts'
+import { parseImport, timestampRetention } from './import.ts'
 import { liveMetadata } from './leaders.ts'
 import { describeNodes, quorumOf } from './nodes.ts'
 import { describeOverview } from './overview.ts'
@@ -86,6 +86,7 @@ export const calls: CallTable = {
   produce: produceRecords,
   write: writeRecords,
   parseImport,
+  timestampRetention,
   sample: generateSample,
   sendBack,
   missingCoordinators,

@@ -37,4 +37,6 @@ export interface ParsedImport {
 
 export interface ImportCalls {
   readonly parseImport: { request: ParseImportRequest; response: ParsedImport }
+  /** The age in milliseconds at which a timestamp lets retention delete its record, if any does. */
+  readonly timestampRetention: { request: { readonly topic: string }; response: number | null }
 }

@@ -1,6 +1,7 @@
 // Parses an import file with the reader that seeds and `samsa produce` use. The page writes the
 // returned records in separate requests.
 import { describeTopicConfigs } from '../../client/configs.ts'
+import { timestampRetentionMs } from '../../client/retention.ts'
 import type { Warn } from '../record-files/entry.ts'
 import { negativeTimeMessage, ImportFormatError, withoutLine } from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'
@@ -41,6 +42,14 @@ export async function parseImport(
   const parsed = await parse(Buffer.from(base64, 'base64'), isLast)
   const isDone = parsed.failure !== undefined || (isLast && !parsed.hasMore)
   return { ...parsed, next: isDone ? '' : session.uploads.keep(parse) }
+}
+
+export async function timestampRetention(
+  session: ClusterSession,
+  { topic }: { readonly topic: string },
+): Promise<number | null> {
+  const ms = await timestampRetentionMs(await session.client(), topic)
+  return ms === Infinity ? null : ms
 }
 
 async function readOptionsOf(

@@ -8,7 +8,7 @@ import type { Selection } from './selection.ts'
 export const SCHEMAS_TOPIC = '_schemas'
 const MAX_SAMPLE_BYTES = 8 * 1024 * 1024
 
-const SOURCE_REGISTRY = `pass --exclude ${SCHEMAS_TOPIC}, and use the source's schema registry`
+const SOURCE_REGISTRY = `run samsa mirror with --exclude ${SCHEMAS_TOPIC}, and use the source's registry`
 
 /** The registry's topic is copied with any selection that does not exclude it. */
 export function isMirrored(selection: Selection, topic: string): boolean {

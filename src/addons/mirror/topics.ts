@@ -181,7 +181,7 @@ export class MirroredTopics {
     if (settings !== UNKNOWN_SETTINGS || (maxAgeMs === Infinity && maxBytes === Infinity)) return
     throw new LocalTopicError(
       'it may be compacted, in which case a limit would drop current keys. Grant the ' +
-        'DescribeConfigs permission, or omit --max-age and --max-size',
+        'DescribeConfigs permission, or run samsa mirror with neither --max-age nor --max-size',
     )
   }
 

@@ -23,6 +23,6 @@ export function checkSize(topic: string, record: ConsumedRecord): void {
   if (maxSizeOf(record) <= MAX_RECORD_BYTES) return
   throw new StartFailure(
     `The record at offset ${record.offset} of ${topic}-${record.partition} exceeds the limit of ` +
-      `100 MiB for a seed. Pass --exclude ${topic} to export the other topics.`,
+      `100 MiB for a seed. Run samsa export with --exclude ${topic} for the other topics.`,
   )
 }

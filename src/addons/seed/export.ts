@@ -157,7 +157,7 @@ async function writeRecords(
   if (schemas === undefined) {
     throw new StartFailure(
       `Nothing was exported, because the ${undecoded.part}s of topic ${name} have schema IDs. ` +
-        'Pass --schema-registry URL to export their schemas too, or --raw to export only the bytes.',
+        'Run samsa export with --schema-registry URL to include the schemas, or with --raw.',
     )
   }
   warn(

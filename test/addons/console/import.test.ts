@@ -232,3 +232,12 @@ test('rejects a chunk that is repeated, or whose upload was abandoned', async ()
   harness.broker.clock.advance(MAX_IDLE_MS + 1)
   await expect(send(next)).rejects.toThrow('expired')
 })
+
+test.each([
+  [[], null],
+  [['samsa.record.age=timestamp'], 5000],
+])('old timestamps matter only where retention goes by them: %j', async (set, expected) => {
+  const harness = await ConsoleHarness.start(set)
+  await harness.create('t', 1, { 'retention.ms': '5000' })
+  expect(await harness.sendRequest('timestampRetention', { topic: 't' })).toBe(expected)
+})

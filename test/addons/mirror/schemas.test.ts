@@ -4,7 +4,7 @@ import { append, createTopic, readAll } from '../../support/requests.ts'
 import { MirrorHarness } from './mirror-harness.ts'
 
 const WITH_ID = '\0\0\0\0\x07a'
-const REFUSAL = /^Skipping topic orders: its values have schema IDs.*pass --exclude _schemas/
+const REFUSAL = /^Skipping topic orders: its values have schema IDs.*with --exclude _schemas/
 
 async function sourceWith(topics: Record<string, string>) {
   const setup = await MirrorHarness.withSource()

@@ -29,6 +29,10 @@ export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
     'names: samsa ready -b VALUE has the default "the address configured by the properties file and the environment, or the project\'s background broker" instead of "the address configured by the properties file and the environment"',
     'names: samsa ready --bootstrap-server VALUE has the default "the address configured by the properties file and the environment, or the project\'s background broker" instead of "the address configured by the properties file and the environment"',
   ],
+  'Pass --max or --raw to samsa export': [
+    'names: samsa export -n VALUE has the default "all records" instead of "1000"',
+    'names: samsa export --max VALUE has the default "all records" instead of "1000"',
+  ],
   'Save files as UTF-8': [
     'names: samsa produce --encoding VALUE has the default "UTF-8, or by its byte order mark" instead of "UTF-8 or UTF-16"',
   ],

@@ -41,7 +41,7 @@ const NO_CHOICE: Choice = {
   reloadCount: 0,
 }
 
-export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: ImportProps) {
+export function ImportDialog({ topic: { name: topic, id }, onClose }: ImportProps) {
   const [choice, setChoice] = useState(NO_CHOICE)
   const { file, form } = choice
   const setForm = (changed: RecordForm) =>
@@ -67,11 +67,7 @@ export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: Im
     <Dialog title={`Import into ${topic}`} onClose={onClose}>
       <ImportFields choice={choice} found={found} isBusy={isBusy} set={setChoice} />
       {found === undefined ? null : (
-        <OldTimestampsWarning
-          hasRetention={policy.includes('delete')}
-          {...{ topic, found, choice, isBusy }}
-          set={setChoice}
-        />
+        <OldTimestampsWarning {...{ topic, found, choice, isBusy }} set={setChoice} />
       )}
       <Failure error={wrong === undefined ? undefined : `${wrong} No records were imported.`} />
       <SuggestedOptions form={form} fix={fix} onChange={setForm} />
@@ -201,20 +197,20 @@ function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
 interface OldTimestampsProps extends Omit<ImportFieldsProps, 'found'> {
   readonly topic: string
   readonly found: FileSummary
-  readonly hasRetention: boolean
 }
 
 /**
- * Warns about old timestamps. Retention is based on timestamps, so it could delete old records
+ * Warns about old timestamps. If retention is based on timestamps, it could delete old records
  * minutes after the import.
  */
 function OldTimestampsWarning(props: OldTimestampsProps) {
-  const { topic, found, hasRetention, choice, isBusy, set } = props
+  const { topic, found, choice, isBusy, set } = props
   const { oldest, timestampWarning } = found
-  const { response } = usePolled('settings', 0, (signal) => callApi('settings', { topic }, signal))
-  const retention = response?.find(({ name }) => name === 'retention.ms')?.value ?? '-1'
-  const isExpired =
-    hasRetention && Number(retention) >= 0 && oldest < Date.now() - Number(retention)
+  const { response } = usePolled('timestampRetention', 0, (signal) =>
+    callApi('timestampRetention', { topic }, signal),
+  )
+  const retention = response ?? Infinity
+  const isExpired = oldest < Date.now() - retention
   if (!isExpired && timestampWarning === undefined) return null
   return (
     <>
@@ -222,7 +218,7 @@ function OldTimestampsWarning(props: OldTimestampsProps) {
         {timestampWarning ??
           `The oldest record in the file has the timestamp ${time(oldest)}. Retention may ` +
             'immediately delete records older than ' +
-            `${humanizeSetting('retention.ms', retention) || `${retention} ms`}.`}
+            `${humanizeSetting('retention.ms', String(retention)) || `${retention} ms`}.`}
       </p>
       <label class="check">
         <input
