@@ -275,6 +275,7 @@ describe('printed commands', () => {
     'samsa produce --generate',
     'samsa produce --partitioner ${name}',
     'samsa rest-proxy --schema-registry URL',
+    'samsa topics empty NAME',
   ]
   /** Lessons have their own brokers, and a Compose file is read before its broker exists. */
   const exempt = /^src\/(addons\/lab|grader|cli\/compose)\//

@@ -1,7 +1,7 @@
 // Finds the command that a line's leading words mean, by the aliases in the commands' declarations.
 import { ownValue } from '../../base/own-value.ts'
 import { usageFailure } from '../../base/start-failure.ts'
-import type { Advice, Alias } from './shared/alias.ts'
+import { type Advice, type Alias, TO_LIST_BROKERS } from './shared/alias.ts'
 import { actionsOf, type CommandDeclaration } from './shared/arguments.ts'
 
 interface Command {
@@ -34,11 +34,11 @@ const OTHER_JOBS: readonly Advice[] = [
   },
   {
     typed: 'get|list|describe broker|brokers',
-    advice: "To list the brokers, use 'samsa kafka cluster list-endpoints'.",
+    advice: TO_LIST_BROKERS,
   },
   {
     typed: 'broker|brokers|info|metadata',
-    advice: "To list the brokers, use 'samsa kafka cluster list-endpoints'.",
+    advice: TO_LIST_BROKERS,
   },
   { typed: '-Q|offsets', advice: "To look up offsets, use 'samsa kafka get-offsets'." },
   { typed: '-t', advice: "To read a topic, use 'samsa consume', and to write, 'samsa produce'." },
@@ -77,7 +77,9 @@ export async function findCommand(
   const found = (await longestMatch(everyday, words)) ?? (await longestMatch(commands, words))
   // A word after an unknown option may be a password, which the error must not repeat.
   if (found === undefined)
-    return (await scriptNamed(name, rest)) ?? { name: own ? name : line[0]!, words: rest }
+    return own
+      ? { name, words: rest }
+      : ((await scriptNamed(name, rest)) ?? { name: line[0]!, words: rest })
   const { owner, row, matched } = found
   if ('advice' in row) throw usageFailure(`Unknown command '${matched.join(' ')}'. ${row.advice}`)
   // An option that selects the command is also one of its option aliases.
@@ -120,12 +122,11 @@ function matchedWords(spelling: string, words: readonly string[]): string[] | un
   return choices.every((choice, i) => choice.includes(leading[i]!)) ? leading : undefined
 }
 
-/** Accepts `kafka-topics.sh`, `kafka-topics` and `console-consumer` as `kafka TOOL`. */
+/** Accepts `kafka-topics.sh`, `kafka-topics` and `configs` as `kafka TOOL`. */
 async function scriptNamed(name: string, rest: readonly string[]) {
   const { TOOLS } = await import('./kafka-tools/tools.ts')
   const tool = name.replaceAll(/^kafka-|\.sh$/g, '')
-  const isScript = ownValue(TOOLS, tool) !== undefined && name.includes('-')
-  return isScript ? { name: 'kafka', words: [tool, ...rest] } : undefined
+  return ownValue(TOOLS, tool) && { name: 'kafka', words: [tool, ...rest] }
 }
 
 function withGlobalOptionsLast(words: readonly string[]): readonly string[] {

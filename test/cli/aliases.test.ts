@@ -15,6 +15,7 @@ async function ownLine(line: string): Promise<string> {
 
 test.each([
   ['ls', 'topics list'],
+  ['configs --describe', 'kafka configs --describe'],
   ['-b h:1 topics list', 'topics list -b h:1'],
   ['rpk topic ls -X brokers=h:1', 'topics list --bootstrap-server=h:1'],
   ['topics --topic a --delete', 'topics delete a'],

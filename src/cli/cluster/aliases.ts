@@ -1,5 +1,5 @@
 // Docker's and rpk's spellings of `samsa cluster`.
-import { type Aliases, WITHOUT_VALUE } from '../shared/alias.ts'
+import { type Aliases, TO_LIST_BROKERS, WITHOUT_VALUE } from '../shared/alias.ts'
 
 export const CLUSTER_ALIASES: Aliases = {
   commands: [
@@ -8,8 +8,7 @@ export const CLUSTER_ALIASES: Aliases = {
     { typed: 'cluster ps', means: 'status' },
     {
       typed: 'cluster info|metadata|health',
-      advice:
-        "Use 'samsa cluster status', or for any broker, 'samsa kafka cluster list-endpoints'.",
+      advice: `${TO_LIST_BROKERS} For this project's broker, use 'samsa status'.`,
     },
     { typed: 'cluster config', advice: "Use 'samsa config', or 'samsa kafka configs'." },
   ],

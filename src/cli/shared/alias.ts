@@ -85,3 +85,6 @@ export const CONNECTION_ALIASES: readonly (Alias | Advice)[] = [
     advice: 'Name the broker with --bootstrap-server HOST:PORT.',
   },
 ]
+
+export const TO_LIST_BROKERS =
+  "To list the brokers, use 'samsa kafka cluster list-endpoints --bootstrap-server HOST:PORT'."

@@ -2,7 +2,8 @@
 import { type Aliases, CONNECTION_ALIASES } from '../shared/alias.ts'
 
 const TO_EMPTY =
-  "To delete all records, use the action empty, and to delete some, 'samsa kafka delete-records'."
+  "To delete all records, use 'samsa topics empty NAME', and to delete some, " +
+  "'samsa kafka delete-records'."
 const CHANGING = ['create', 'alter']
 
 export const TOPICS_ALIASES: Aliases = {
