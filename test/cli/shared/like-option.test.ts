@@ -9,12 +9,12 @@ test('an unknown release is rejected with the name of the option', () => {
 
 test('a cluster remembers --like, and keeps its other settings when --like changes', () => {
   const next = (before: ClusterPlan | undefined, set: string[], release?: string): ClusterPlan => {
-    const [like] = likeSettings(release)
-    return planFor(before, { voters: undefined, port: undefined, set, like }, seededRandom(1))
+    const all = [...set, ...likeSettings(release)]
+    return planFor(before, { voters: undefined, port: undefined, set: all }, seededRandom(1))
   }
   const first = next(undefined, ['log.retention.ms=-1'], '3.9')
   expect(next(first, []).set).toEqual(['log.retention.ms=-1', 'samsa.like=3.9'])
   expect(next(first, [], '4.0').set).toEqual(['log.retention.ms=-1', 'samsa.like=4.0'])
   expect(likeOf(first)).toBe('3.9')
-  expect(next(first, ['num.partitions=3']).set).toEqual(['num.partitions=3'])
+  expect(next(first, ['num.partitions=3']).set).toEqual([...first.set, 'num.partitions=3'])
 })
