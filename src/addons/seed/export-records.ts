@@ -13,16 +13,19 @@ const LONG_BYTES = 8
 
 type Part = (typeof PARTS)[number]
 
-/**
- * Returns one line per record. Keys and values that cannot be decoded are kept as bytes, and are
- * added to `undecoded`.
- */
+interface ExportedRecords {
+  readonly name: string
+  readonly hasSubject: Readonly<Record<Part, boolean>>
+  /** Receives the keys and values that stay bytes. */
+  readonly undecoded: SchemaEvidence
+}
+
+/** Returns one line per record. Keys and values that cannot be decoded are kept as bytes. */
 export async function recordLines(
-  { name: topic, hasSubject }: { name: string; hasSubject: Readonly<Record<Part, boolean>> },
+  { name: topic, hasSubject, undecoded }: ExportedRecords,
   records: readonly ConsumedRecord[],
   schemas: SchemaExport | undefined,
   hasLongs: (part: Part) => Promise<boolean>,
-  undecoded: SchemaEvidence,
 ): Promise<string[]> {
   const lines: string[] = []
   for (const record of records) {

@@ -139,8 +139,8 @@ async function writeRecords(
         config.set(key, value)
         raised.add(key)
       }
-      const topic = { name, hasSubject }
-      files.addLines(name, await recordLines(topic, records, schemas, hasLongs, undecoded))
+      const topic = { name, hasSubject, undecoded }
+      files.addLines(name, await recordLines(topic, records, schemas, hasLongs))
       advance(positions[range.partition]!, records)
       count += records.length
       keyless += read.length - records.length

@@ -34,7 +34,7 @@ export async function readEveryWay(
     })
     const declared = { format: 'records', ...form } as const
     const options = {
-      writers: undefined,
+      encoders: { writers: undefined, isImplied: false },
       lookUpSizeLimit: async () => Infinity,
       stop: new DeferredStop(context),
     }
