@@ -46,9 +46,6 @@ const CHANGES: Record<string, RegExp> = {
   [SKIP]: /was reset to/,
 }
 
-/** The grace period in the histories of an unchanged job, whose input is in timestamp order. */
-const ORDERED_GRACE_MS = HOUR_MS
-
 const RESETS = ['reset the input', 'reset all topics', 'delete the group', SKIP]
 
 test.each(seedsOf(1, 128, 16))('a changed job is right or rejected, with seed %i', (seed) => {
@@ -59,8 +56,10 @@ test.each(seedsOf(1, 128, 16))('a changed job is right or rejected, with seed %i
   return playHistory(random, changes)
 })
 
-test.each(seedsOf(1, 48, 6))('an unchanged job is right, with seed %i', (seed) =>
-  playHistory(seededRandom(seed), [], { graceMs: ORDERED_GRACE_MS }),
+// The input is in timestamp order, apart from a future event, so no window may lose a record.
+test.each(seedsOf(1, 64, 8))(
+  'an unchanged job without a grace period is right, with seed %i',
+  (seed) => playHistory(seededRandom(seed), [], { graceMs: 0 }),
 )
 
 test.each(seedsOf(1, 32, 4))('a job on its exported seed is silent, with seed %i', (seed) =>
@@ -113,7 +112,14 @@ async function playHistory(
   const seen: [Event, Job][] = []
   const firstTime = stage.now() - pick(random, [60_000, 3 * DAY_MS])
   const isRecent = stage.now() - firstTime < HOUR_MS
-  const futureId = isRecent ? pick(random, [-1, randomBelow(random, 40)]) : -1
+  // Suppress holds the updates of a future event's row until the clock reaches it.
+  const maySuppress =
+    changes.includes('add or remove suppress') ||
+    job.branches.some(({ suppress }) => suppress !== 'none')
+  const futureId =
+    isRecent && !maySuppress
+      ? pick(random, [-1, randomBelow(random, 24), randomBelow(random, 48)])
+      : -1
   const timeOf = (id: number) =>
     id === futureId ? stage.now() + HOUR_MS / 2 : firstTime + 300 * id
   const write = (topic: string, records, count: number) =>
@@ -146,8 +152,10 @@ async function playHistory(
       if (isBusy) queueMicrotask(() => void instances[0]!.streams.close())
     }
     // The stall monitor reports the wait for a crashed instance.
-    const warn = (message: string) =>
-      /^(Waiting|Resolved|Closing)/.test(message) || messages.push(message)
+    const isExpected = (message: string) =>
+      /^(Waiting|Resolved|Closing)/.test(message) ||
+      (futureId >= 0 && message.includes('ahead of the clock'))
+    const warn = (message: string) => isExpected(message) || messages.push(message)
     const start = () =>
       stage.startMortal((builder) => define(builder, version, see), {
         ...options,
@@ -182,7 +190,6 @@ async function playHistory(
       KEYS.map((key) => ({ id: 0, key, timestamp: firstTime })),
       partitions,
     )
-  /** Recreates all streams, because offsets that remain for one of them hide the change. */
   const reload = async () => {
     for (const name of ['in', 'partners']) {
       await pass(
@@ -310,6 +317,7 @@ async function playHistory(
 
   /** Returns true if a store would lose, misread or recount its state, or records would be lost. */
   function isHarmful(): boolean {
+    if (changes.length === 0) return false
     if (changes[0]!.startsWith('add partitions')) return true
     const [oldNames, newNames] = [namesOf(first), namesOf(job)]
     return job.branches.some((branch) => {
