@@ -52,10 +52,13 @@ class DecodeFailure extends Error {
 }
 
 const NO_RECORDS: readonly InputRecord[] = []
+const NOT_LOOKED = { offset: -1, timestamp: Infinity }
 
 export class RecordQueue {
   readonly topic: string
   readonly sources: readonly SourceNode[]
+  /** Timestamps after this one are ahead of the clock. */
+  futureAfter = Infinity
   readonly #firstDecoder: Decoder
   readonly #otherDecoders: readonly Decoder[] | null
   #records = NO_RECORDS
@@ -63,6 +66,8 @@ export class RecordQueue {
   #appendable: InputRecord[] | null = null
   #next = 0
   #head: QueuedRecord | null = null
+  /** The last record that `orderOf` has looked at. Its time is Infinity unless it is punctual. */
+  #lookedAt = NOT_LOOKED
   /**
    * Handles a record that cannot be deserialized. The record is skipped unless this function
    * throws.
@@ -117,6 +122,7 @@ export class RecordQueue {
     this.#records = this.#records.slice(this.#next).filter((record) => record.offset < offset)
     this.#appendable = null
     this.#next = 0
+    this.#lookedAt = NOT_LOOKED
     if (this.length === 0) this.#head = null
   }
 
@@ -138,6 +144,33 @@ export class RecordQueue {
     return this.#head
   }
 
+  /**
+   * Returns the time at which the first record takes its turn among those of other queues. One that
+   * is ahead of the clock has the time of the next punctual record, if that is queued. It would
+   * otherwise hold that record back until the other queues have closed its window.
+   */
+  orderOf({ timestamp, input }: QueuedRecord): number {
+    if (timestamp <= this.futureAfter) return timestamp
+    const { offset, timestamp: found } = this.#lookedAt
+    if (offset <= input.offset || found === Infinity)
+      this.#findPunctual(Math.max(offset, input.offset))
+    return Math.min(timestamp, this.#lookedAt.timestamp)
+  }
+
+  #findPunctual(after: number): void {
+    const records = this.#records
+    const lastOffset = records.at(-1)!.offset
+    this.#lookedAt = { offset: lastOffset, timestamp: Infinity }
+    if (after >= lastOffset) return
+    for (let i = this.#next; i < records.length; i++) {
+      const { offset } = records[i]!
+      const timestamp = offset > after ? timeOrInfinity(this.#firstDecoder, records[i]!) : Infinity
+      if (timestamp > this.futureAfter) continue
+      this.#lookedAt = { offset, timestamp }
+      return
+    }
+  }
+
   /** Removes the first record, after `peek` has returned it. */
   drop(): void {
     this.#head = null
@@ -145,6 +178,15 @@ export class RecordQueue {
     this.#records = NO_RECORDS
     this.#appendable = null
     this.#next = 0
+  }
+}
+
+/** An unreadable record is reported when it is the first of its queue. */
+function timeOrInfinity(decoder: Decoder, input: InputRecord): number {
+  try {
+    return decode(decoder, input).timestamp
+  } catch {
+    return Infinity
   }
 }
 

@@ -305,9 +305,12 @@ export class Task {
   process(): boolean {
     let first: Input | null = null
     let head: QueuedRecord | null = null
+    let lowest = Infinity
     for (const input of this.#inputs) {
       const candidate = input.queue.peek()
-      if (candidate === null || (head !== null && candidate.timestamp >= head.timestamp)) continue
+      const order = candidate === null ? Infinity : input.queue.orderOf(candidate)
+      if (order >= lowest) continue
+      lowest = order
       head = candidate
       first = input
     }

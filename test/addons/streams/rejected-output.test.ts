@@ -80,7 +80,7 @@ describe.each(SAMPLED_GUARANTEES)('%s', (processingGuarantee) => {
     await send('in', [at, at + 2, at + 2 * HOUR_MS], { partition: 0 })
     await send('in', [at + 1, at + 3 * HOUR_MS, at + 3], { partition: 1 })
     await run((builder) => builder.stream('in', timed).repartition().to('out'), tolerant)
-    expect((await records('dead')).map(placeOf)).toEqual(['in 0 2', 'in 1 1'])
+    expect((await records('dead')).map(placeOf)).toEqual(['in 1 1', 'in 0 2'])
     expect(await values('out')).toHaveLength(4)
   })
 

@@ -24,6 +24,7 @@ import {
   type Layout,
   parseMetadata,
 } from './commit-metadata.ts'
+import { CLOCK_SKEW_MS } from './drop-warnings.ts'
 import type { Outbox } from './outbox.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import type { Prepare } from './preparation.ts'
@@ -364,6 +365,7 @@ export class ActiveTask {
     const now = client.clock.monotonic()
     for (const [topic, position] of this.positions) {
       position.end = consumer.readableEnd({ topic, partition })
+      position.queue.futureAfter = client.clock.now() + CLOCK_SKEW_MS
       if (now - position.lastWriteTimeMs > MAX_WRITTEN_WAIT_MS)
         position.writtenEnd = position.markedWrittenEnd = 0
     }
@@ -384,7 +386,7 @@ export class ActiveTask {
       // A queue that holds only unreadable records counts as empty.
       const head = position.queue.peek()
       if (head === null && hasUnfetched(position, isReleased)) return NOT_FETCHED
-      if (head !== null && head.timestamp < lowest) lowest = head.timestamp
+      if (head !== null) lowest = Math.min(lowest, position.queue.orderOf(head))
     }
     return lowest
   }

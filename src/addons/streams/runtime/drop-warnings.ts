@@ -22,7 +22,7 @@ import type { Names } from './plan.ts'
 /** The longest time for which a backlog delays a warning. */
 const MAX_DELAY_MS = 8000
 /** A timestamp that is less than this ahead of the clock does not count as a future time. */
-const CLOCK_SKEW_MS = 1000
+export const CLOCK_SKEW_MS = 1000
 /** As seconds, this range covers the years 2001 to 2286. As milliseconds, it is in 1970. */
 const MIN_EPOCH_SECONDS = 1e9
 const MAX_EPOCH_SECONDS = 1e10
