@@ -70,6 +70,8 @@ test('a recreated source topic stops a job that has counted it, until that is ac
   await remove('in')
   await create('in', 2)
   admin.invalidateTopic('in')
+  await cluster.pass(5000)
+  expect(failures).toEqual([])
   await send('in', ['a'])
   await cluster.pass(10_000)
   expect([failures, await values('out')]).toMatchObject([[{ code: 'CHANGED' }], ['1']])

@@ -15,6 +15,7 @@ import {
   type RecordBuffer,
   type TopicPartition,
 } from '../../../client/index.ts'
+import { isStreamsError } from '../errors.ts'
 import { deadLetterTime, type ErrorPolicy } from '../failure-policy.ts'
 import type { CacheBudget } from '../cache-budget.ts'
 import type { RecordCounts } from '../record-counts.ts'
@@ -102,8 +103,6 @@ export class Worker {
   #assignedKeys = new Set<number | string>()
   /** The output topics that are known to exist. */
   readonly #knownOutputTopics = new Set<string>()
-  /** The ID that each input topic had when it was last checked. */
-  readonly #inputIds = new Map<string, string>()
   #purgedAt: number
   /** The number of successful calls of `work`. */
   #round = 0
@@ -166,7 +165,6 @@ export class Worker {
       const task = fits && (await known.active.isCurrent()) ? known : await this.#open(planned)
       const { partition, positions } = task.active
       for (const [topic, { next, topicId }] of positions) {
-        await this.#checkInput(topic, topicId)
         drops.noteTopic(topic, topicId)
         consumer.seek({ topic, partition }, next)
       }
@@ -177,12 +175,6 @@ export class Worker {
     const flushes = await Promise.allSettled(groups.map((group) => group.flush()))
     for (const flush of flushes) if (flush.status === 'rejected') throw flush.reason
     return true
-  }
-
-  /** Rejects if an input topic was recreated under stores that have counted its old records. */
-  async #checkInput(topic: string, topicId: string): Promise<void> {
-    if ((this.#inputIds.get(topic) ?? topicId) !== topicId) await this.#options.checkState()
-    this.#inputIds.set(topic, topicId)
   }
 
   #isOpen(): boolean {
@@ -303,8 +295,7 @@ export class Worker {
         return Promise.all(this.tasks().map((task) => task.verifyStores()))
       }
       if ((await monitor.during(wait, persist(verify))).includes(false)) return false
-      for (const { topic, topicId } of polled)
-        await monitor.during(wait, this.#checkInput(topic, topicId))
+      polled = await monitor.during(wait, this.#checkRecreated(polled))
     }
     await this.#keyPartitions.check(polled)
     for (const fetched of polled) {
@@ -314,6 +305,25 @@ export class Worker {
     }
     for (const { active } of this.#tasks.values()) active.updateEnds()
     return true
+  }
+
+  /**
+   * Rejects if a recreated input has records, and the stores have counted its old ones. While it is
+   * empty, it is only left out, because the reset of a test cluster empties the stores next.
+   */
+  async #checkRecreated(polled: readonly PolledPartition[]): Promise<readonly PolledPartition[]> {
+    const recreated = polled.filter((one) => {
+      const position = this.#taskOf(one)?.active.positions.get(one.topic)
+      return position !== undefined && position.topicId !== one.topicId
+    })
+    try {
+      if (recreated.length > 0) await this.#options.checkState()
+      return polled
+    } catch (error) {
+      const hasRecords = recreated.some(({ records }) => records.length > 0)
+      if (hasRecords || !isStreamsError(error, 'CHANGED')) throw error
+      return polled.filter((one) => !recreated.includes(one))
+    }
   }
 
   #receive(task: ActiveTask, polled: PolledPartition): void {

@@ -175,6 +175,8 @@ test.each(seedsOf(1, 160, 5))(
       const lines = messages.slice(before)
       check(new Set(lines).size === lines.length, 'A message was repeated')
       await repair?.()
+      // A recreated source stops a job with state at its first record.
+      if (name === 'missingTopic') await ledger.sendToAll()
       for (let seconds = 0; ; seconds++) {
         if (['ERROR', 'NOT_RUNNING'].includes(streams.state)) await stage.close().then(start)
         await cluster.pass(1000)
