@@ -9,7 +9,7 @@
 // and merges at most 100 segments into one. A failed compaction is retried after 15 seconds, and
 // the delay doubles up to one hour, whereas Apache Kafka skips the log until a restart. A compacted
 // segment's modification time is that of the compaction and not of the original segment, which
-// affects only records without a timestamp.
+// affects only records without a timestamp, and samsa.record.age=arrival after a restart.
 import { assert } from '../../../base/assert.ts'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
@@ -302,6 +302,8 @@ export class LogCleaner {
     if (how === undefined) return
     if (how === 'done') {
       this.#failures.delete(job.partition)
+      // After a crash, only this checkpoint tells the new gaps between segments from lost files.
+      this.#options.partitions.directories.writeLater([job.partition])
       this.#options.note('info', summaryLine(job))
     }
     this.#findWork()

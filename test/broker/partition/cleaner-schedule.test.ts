@@ -27,7 +27,11 @@ function cleaning(maxBytesPerSecond = Infinity) {
     deadlines: new Deadlines(clock),
     random: seededRandom(1),
     codecs,
-    partitions: { opened: () => opened, futureOf: () => undefined } as never,
+    partitions: {
+      opened: () => opened,
+      futureOf: () => undefined,
+      directories: { writeLater: () => undefined },
+    } as never,
     settings: () => ({ enabled: true, backoffMs: 100, maxBytesPerSecond, limits }),
     retain: () => clock.endOfTurn(hooks.onSecondTick),
     note: (_, line) => notes.push(line),

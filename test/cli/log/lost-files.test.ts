@@ -11,7 +11,9 @@ import { fakeContext } from '../fake-context.ts'
 async function stoppedBroker(): Promise<BrokerHarness> {
   const harness = await BrokerHarness.start({ set: ['log.roll.ms=1'] })
   const link = harness.link()
-  createTopic(link, 'table', { configs: { 'cleanup.policy': 'compact' } })
+  createTopic(link, 'table', {
+    configs: { 'cleanup.policy': 'compact', 'segment.bytes': '1048576' },
+  })
   createTopic(link, 'events')
   const write = (...keys: string[]): void => {
     for (const key of keys) {
@@ -45,4 +47,26 @@ test.each([
   const context = fakeContext({ fs: memory })
   expect(await runCommand(context, ['log', 'verify', DATA])).toBe(code)
   expect(context.printed.out).toContain(text)
+})
+
+test('accepts the gap of a compaction that ended just before a crash', async () => {
+  const harness = await stoppedBroker()
+  await harness.start(['log.cleaner.backoff.ms=3600000'])
+  const { logs } = harness.broker()
+  for (const segment of ['mnopqr', 'rxy']) {
+    await harness.settled(logs.roll('table'))
+    for (const key of segment) {
+      const record = { key: Buffer.from(key), value: Buffer.alloc(150_000), timestamp: 1 }
+      harness.link().sendRequest(Produce, 9, produceDraft('table', buildBatch([record], {})))
+    }
+  }
+  await harness.settled(logs.roll('table'))
+  await harness.settled(logs.compact('table'))
+  harness.advance(10)
+  harness.crash()
+  await harness.start()
+  await harness.stop()
+  const context = fakeContext({ fs: harness.memory })
+  const code = await runCommand(context, ['log', 'verify', DATA])
+  expect(code, context.printed.out).toBe(0)
 })
