@@ -21,6 +21,8 @@ export interface Clock {
    * and log lines. It can jump in either direction after sleep or a clock correction.
    */
   now(): number
+  /** Whether a test has advanced now() beyond the time that other processes see. */
+  isAhead?(): boolean
   /** Returns milliseconds since an arbitrary start. It never decreases, so use it for durations. */
   monotonic(): number
   /** Runs `run` once, when monotonic() has reached `deadline` (milliseconds). */
@@ -129,6 +131,7 @@ export function stoppableClock(clock: Clock): Clock & { readonly stop: () => voi
   let isStopped = false
   return {
     now: () => clock.now(),
+    isAhead: () => clock.isAhead?.() === true,
     monotonic: () => clock.monotonic(),
     endOfTurn: (run) => clock.endOfTurn(run),
     at(deadline, run) {

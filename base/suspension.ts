@@ -45,5 +45,11 @@ export function awakeClock(clock: Clock): Clock {
     let alarm = arm(suspendedMs)
     return { cancel: () => alarm.cancel() }
   }
-  return { now: () => clock.now(), monotonic, at, endOfTurn: (run) => clock.endOfTurn(run) }
+  return {
+    now: () => clock.now(),
+    isAhead: () => clock.isAhead?.() === true,
+    monotonic,
+    at,
+    endOfTurn: (run) => clock.endOfTurn(run),
+  }
 }

@@ -44,6 +44,10 @@ export class AdjustableClock implements Clock {
     return this.#systemClock.now() + this.#aheadMs
   }
 
+  isAhead(): boolean {
+    return this.#aheadMs > 0
+  }
+
   monotonic(): number {
     return this.#systemClock.monotonic() + this.#monotonicAheadMs
   }

@@ -3,9 +3,11 @@ import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
-import { createTopic, produceDraft } from '../../support/requests.ts'
+import { createTopic, offsetAt, produceDraft } from '../../support/requests.ts'
+import { TxnProducer } from '../../support/txn-producer.ts'
 
 const HOUR_MS = 3_600_000
+const MAX_TIMESTAMP = -3
 const SEGMENT = `${DATA}/t-0/00000000000000000000.log`
 
 async function withRecord(ageMs: number, ...set: string[]): Promise<BrokerHarness> {
@@ -40,4 +42,18 @@ test('a recent record is kept although its file has an old modification time', a
   harness.memory.setModifiedTime(SEGMENT, 1)
   await harness.start()
   expect([isKeptAfter(harness, HOUR_MS), isKeptAfter(harness, 2 * HOUR_MS)]).toEqual([true, false])
+})
+
+test("a transaction marker has the broker's time, as in Apache Kafka", async () => {
+  const harness = await BrokerHarness.start({ set: ['transaction.state.log.num.partitions=1'] })
+  const link = harness.link()
+  createTopic(link, 't')
+  const producer = new TxnProducer(link, 'x')
+  producer.findCoordinator()
+  harness.advance(1000)
+  producer.init()
+  producer.run('t', ['v'], true)
+  const marker = { offset: 1, timestamp: harness.clock.now() }
+  expect(offsetAt(link, 't', MAX_TIMESTAMP)).toMatchObject(marker)
+  expect(offsetAt(link, 't', marker.timestamp)).toMatchObject(marker)
 })

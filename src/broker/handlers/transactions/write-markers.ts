@@ -5,6 +5,7 @@ import { errors } from '../../../../protocol/errors.ts'
 import { txnMarkerBatch } from '../../../../storage/producers/txn-marker.ts'
 import type { MarkerOutcome, SentMarker } from '../../coordinator/txn/marker-channel-manager.ts'
 import type { TopicPartitions } from '../../coordinator/txn/transaction.ts'
+import type { Clock } from '../../../../base/clock.ts'
 import { gather } from '../../../../base/gather.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { type AppendNode, appendReplicated } from '../../partition/append-replicated.ts'
@@ -49,17 +50,17 @@ function writeMarker(
   if (topic === GROUP_METADATA_TOPIC) return endOffsets(node, marker, index, written)
   // The marker would take an offset, and make the log expect sequence number 0 from the producer.
   if (node.verifications.hasLostState(partition, producerId)) return written(errors.NONE)
-  const bytes = txnMarkerBatch(marker, markerTime(partition, producerId, node.clock.now()))
+  const bytes = txnMarkerBatch(marker, markerTime(partition, producerId, node.clock))
   appendReplicated(node, partition, { bytes, origin: 'coordinator' }, written)
 }
 
 /**
- * With samsa.record.age=arrival, the broker's clock may be far ahead of the producer's. A marker
- * with the broker's time would then match every search by timestamp, so it gets the time of its
- * records.
+ * After a test has advanced the broker's clock, a marker with that time would match every search by
+ * timestamp. With samsa.record.age=arrival, it then gets the time of its records.
  */
-function markerTime({ log }: Partition, producerId: number, now: number): number {
-  if (log.context().limits.agesByArrival !== true) return now
+function markerTime({ log }: Partition, producerId: number, clock: Clock): number {
+  const now = clock.now()
+  if (clock.isAhead?.() !== true || log.context().limits.agesByArrival !== true) return now
   const last = log.producers.get(producerId)?.lastTimestamp ?? -1
   return last < 0 ? now : Math.min(last, now)
 }
