@@ -2,12 +2,15 @@
 // because Apache Kafka rejects a subdirectory that is not a partition.
 
 export const CONTROL_SOCKET = '.samsa-control'
+/** The address at which the broker has last listened. It stays after a stop. */
+export const LAST_ADDRESS = '.samsa-address'
 export const BROKER_LOG = 'samsa.log'
 /** The older entries of samsa.log, which are moved here when it is rotated. */
 export const PREVIOUS_BROKER_LOG = 'samsa.log.1'
 
 export const BACKGROUND_FILES: readonly string[] = [
   CONTROL_SOCKET,
+  LAST_ADDRESS,
   BROKER_LOG,
   PREVIOUS_BROKER_LOG,
   `${PREVIOUS_BROKER_LOG}.tmp`,

@@ -12,8 +12,7 @@ import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-fa
 import { withPrivateFiles } from '../shared/private-files.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { ControlTimeout } from '../process/control-channel.ts'
-import { localAddress, withProgramName } from '../shared/hints.ts'
-import { projectBroker } from '../shared/project-broker.ts'
+import { withProgramName } from '../shared/hints.ts'
 import { brokerChannel, requestStatus } from '../shared/background-control.ts'
 import { commandFor } from './directory.ts'
 import { logPath, LogReader, rotateIfFull } from '../shared/background-log.ts'
@@ -46,7 +45,6 @@ export async function detach(
     return serveInBackground(context, { ...broker, directory })
   }
   rejectInheritedFiles(words)
-  if (context.fs.stat(directory) === undefined) await rejectPortOfProject(context, config)
   const interrupted = context.stopSignal()
   let reader: LogReader
   let child: BrokerProcess
@@ -63,19 +61,6 @@ export async function detach(
     jsonLog(context).info('Running in the background', facts)
   } else context.log(nextSteps(context, directory, child))
   return 0
-}
-
-/**
- * In a subfolder, such a start would fail and leave a data directory behind, which would hide the
- * project's broker from later commands.
- */
-async function rejectPortOfProject(context: CommandContext, config: BrokerConfig): Promise<void> {
-  const broker = await projectBroker(context).catch(() => undefined)
-  if (broker?.state !== 'running') return
-  const addresses = broker.servers.split(',')
-  const address = localAddress(config, config.listeners)
-  if (!addresses.includes(address)) return
-  throw new StartFailure(`The broker in ${broker.directory} is already running at ${address}.`)
 }
 
 /** Standard input, or the path that a shell substitutes for `<(COMMAND)`. */

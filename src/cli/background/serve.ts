@@ -2,6 +2,9 @@
 // adds the control socket and the size limit of the log.
 import type { Alarm } from '../../../base/clock.ts'
 import { EXIT_FAILURE, usageFailure } from '../../../base/start-failure.ts'
+import { LAST_ADDRESS } from '../../../storage/directory/background-files.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { withPrivateFiles } from '../shared/private-files.ts'
 import type { BrokerDetails, CommandContext } from '../shared/context.ts'
 import { serveRequests } from '../process/control-channel.ts'
@@ -69,6 +72,7 @@ export async function serveInBackground(
       log: withSizeLimit(withPrivateFiles(context).fs, directory, context.log),
       reportDetails: (reported) => {
         details = reported
+        writeFile(context.fs, join(directory, LAST_ADDRESS), Buffer.from(reported.bootstrapServers))
       },
       ready: () => {
         if (state === 'starting') state = 'running'

@@ -1,6 +1,7 @@
 // Converts the lines of `samsa produce --json` to records.
 import { isUtf8 } from 'node:buffer'
 import { assert } from '../../../base/assert.ts'
+import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { membersOf } from '../../../base/exact-json.ts'
 import { negativeTimeMessage } from '../../addons/record-files/fields.ts'
@@ -107,7 +108,7 @@ function encodeField(
 ): Uint8Array | null | string {
   const writer = encoders.forField(name, field)
   assert(writer !== 'unknown', 'the schema has been looked up')
-  if (writer !== undefined && !('encode' in writer)) return writer.message
+  if (isError(writer)) return writer.message
   if (writer === undefined && field.isDecoded) {
     return (
       `The record's ${name} was decoded to JSON by 'samsa consume' and must be encoded again. ` +

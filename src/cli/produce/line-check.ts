@@ -18,6 +18,18 @@ export function checkFirstBytes(start: Uint8Array): void {
   if (isAvroFile(start)) {
     throw usageFailure('The input is an Avro container file, not lines. Pass --format avro.')
   }
+  // Confluent's wire format: a zero byte, and a schema ID below 2^24.
+  if (
+    start[0] === 0 &&
+    start[1] === 0 &&
+    start.subarray(2, 5).some((byte) => byte !== 0) &&
+    start.length > 5
+  ) {
+    throw usageFailure(
+      'The input starts with a schema ID, so its records can contain line breaks. To copy them, ' +
+        'pass --json to both samsa consume and samsa produce.',
+    )
+  }
   const binary = describeBinary(start)
   if (binary === undefined) return
   throw usageFailure(

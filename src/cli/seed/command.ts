@@ -15,6 +15,7 @@ import { type Arguments, type CommandDeclaration, parseArguments } from '../shar
 import type { CommandContext } from '../shared/context.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
+import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { Lines } from '../shared/lines.ts'
 import { isSchemaError } from '../shared/record-schemas.ts'
@@ -39,7 +40,7 @@ export const seedDeclaration = {
     'schema-registry': {
       type: 'string',
       value: 'URL',
-      doc: "Register the seed's schemas with this registry (required if the seed has schemas)",
+      doc: "Register the seed's schemas with this registry (default: the registry of the project's broker)",
     },
     json: { type: 'boolean', doc: 'Print the result as a JSON object' },
   },
@@ -68,7 +69,7 @@ async function seedWith(
   }
   const log: Logger = { ...silentLogger, info: print, warn: (text) => print(`samsa: ${text}`) }
   const broker = await brokerConfigOf(client, null)
-  const seed = await loadSeed({
+  const loaded = await loadSeed({
     fs,
     directory,
     nowMs: clock.now(),
@@ -76,7 +77,12 @@ async function seedWith(
     warn: (message) => log.warn(message),
     progress: print,
   })
-  const registry = await registryFor(context, client, seed, options['schema-registry'])
+  const registryUrl =
+    loaded.schemas.length === 0
+      ? undefined
+      : (options['schema-registry'] ?? (await ownRegistryUrl(context, options)))
+  const seed = { ...loaded, topics: loaded.topics.map((topic) => ({ ...topic, registryUrl })) }
+  const registry = await registryFor(context, client, seed, registryUrl)
   const existing = await existingTopics(client, seed)
   const [deleted, kept] = options.reload ? [existing, []] : [[], existing]
   await checkRetention(client, seed, { broker, kept })
@@ -134,8 +140,8 @@ async function registryFor(
   if (seed.schemas.length === 0) return undefined
   if (url === undefined) {
     throw usageFailure(
-      'The seed has schemas. Pass --schema-registry URL, such as http://localhost:8081. To run ' +
-        `a registry, use '${printedCommand(target, 'schema-registry')}'.`,
+      'The seed has schemas. Pass --schema-registry with the URL of the registry of this cluster. ' +
+        `To run one, use '${printedCommand(target, 'schema-registry')}'.`,
     )
   }
   const { RegistryClient } = await import('../../addons/registry/bundled-formats.ts')

@@ -8,7 +8,7 @@ import type { Environment } from '../../config/environment.ts'
 import { type CommandDeclaration, parseArguments, splitList } from './arguments.ts'
 import { withCommandConfig } from './command-config.ts'
 import type { CommandContext } from './context.ts'
-import { projectBroker } from './project-broker.ts'
+import { lastAddresses, projectBroker } from './project-broker.ts'
 
 export const RUN_SERVERS = 'SAMSA_RUN_BOOTSTRAP_SERVERS'
 export const RUN_COMMAND_CONFIG = 'SAMSA_RUN_COMMAND_CONFIG'
@@ -96,10 +96,26 @@ export async function defaultCluster(
       `The broker in ${broker.directory} is still starting. Try again when 'samsa status' shows it as running.`,
     )
   }
+  if (broker === undefined) rejectStoppedBroker(context)
   checkFile(broker?.state === 'running' ? broker.servers : DEFAULT_ADDRESS)
   if (broker?.state === 'foreground')
     return { ...using(undefined), context: { ...context, expectedCluster: broker } }
   return using(broker?.servers)
+}
+
+/** If the project's broker had another address, the default one may lead to another project. */
+function rejectStoppedBroker(context: CommandContext): void {
+  const stopped = lastAddresses(context)
+  const [first] = stopped
+  if (
+    first === undefined ||
+    stopped.some(({ servers }) => overlaps(context, servers, DEFAULT_ADDRESS))
+  )
+    return
+  throw new StartFailure(
+    `This project's broker in ${first.directory} is stopped. It listened at ${first.servers}. ` +
+      `Start it again, or pass -b ${DEFAULT_ADDRESS} to use the broker at that address.`,
+  )
 }
 
 /**

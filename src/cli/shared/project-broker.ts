@@ -1,10 +1,11 @@
 // Finds the broker of the project that the user is working in. The project's folder is the nearest
 // one, from the working directory upwards, that has samsa-data, samsa-cluster or .git.
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
-import { CONTROL_SOCKET } from '../../../storage/directory/background-files.ts'
-import { readMetaProperties } from '../../../storage/directory/identity.ts'
+import { CONTROL_SOCKET, LAST_ADDRESS } from '../../../storage/directory/background-files.ts'
+import { META_PROPERTIES, readMetaProperties } from '../../../storage/directory/identity.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { isSamePath, join, parentOf } from '../../../storage/fs/path.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
 import { logDirectoryIn } from '../../config/load.ts'
 import { CLUSTER_SOCKET, requestClusterStatus, requestStatus } from './background-control.ts'
 import { logPath } from './background-log.ts'
@@ -12,7 +13,13 @@ import type { CommandContext } from './context.ts'
 
 const DATA_DIRECTORY = 'samsa-data'
 const CLUSTER_DIRECTORY = 'samsa-cluster'
-const PROJECT_MARKERS = [DATA_DIRECTORY, CLUSTER_DIRECTORY, '.git']
+const CLUSTER_PLAN = 'cluster.json'
+/** A start that has failed leaves none of these, so it does not hide the project above it. */
+const PROJECT_MARKERS = [
+  ...[META_PROPERTIES, CONTROL_SOCKET, LAST_ADDRESS].map((name) => join(DATA_DIRECTORY, name)),
+  join(CLUSTER_DIRECTORY, CLUSTER_PLAN),
+  '.git',
+]
 
 export type ProjectBroker = { readonly directory: string } & (
   | { readonly state: 'running'; readonly servers: string; readonly registryUrl?: string }
@@ -40,6 +47,23 @@ export async function projectBroker(context: CommandContext): Promise<ProjectBro
   return (
     (await cluster(context, join(projectFolder(context), CLUSTER_DIRECTORY))) ?? inDataDirectory
   )
+}
+
+export interface StoppedBroker {
+  readonly directory: string
+  readonly servers: string
+}
+
+/** Returns where the project's background broker and cluster have last listened. */
+export function lastAddresses(context: CommandContext): StoppedBroker[] {
+  const data = projectDirectory(context)
+  const nodes = join(projectFolder(context), CLUSTER_DIRECTORY)
+  const servers = textOf(context, join(data, LAST_ADDRESS))
+  const [, port] = /"port":\s*(\d+)/.exec(textOf(context, join(nodes, CLUSTER_PLAN))) ?? []
+  return [
+    ...(servers === '' ? [] : [{ directory: data, servers }]),
+    ...(port === undefined ? [] : [{ directory: nodes, servers: `localhost:${port}` }]),
+  ]
 }
 
 /** Like `projectBroker`, for one directory. */
@@ -94,7 +118,7 @@ async function cluster(
   context: CommandContext,
   directory: string,
 ): Promise<ProjectBroker | undefined> {
-  if (!mayListen(context, join(directory, CLUSTER_SOCKET), join(directory, 'cluster.json')))
+  if (!mayListen(context, join(directory, CLUSTER_SOCKET), join(directory, CLUSTER_PLAN)))
     return undefined
   const status = await requestClusterStatus(directory).catch((error) =>
     rejectSilent(directory, error),
@@ -140,6 +164,16 @@ function rejectSilent(directory: string, error: unknown): never {
     EXIT_FAILURE,
     error,
   )
+}
+
+/** Returns no text for a file that is missing, or belongs to another user. */
+function textOf({ fs }: CommandContext, path: string): string {
+  try {
+    return readFile(fs, path)?.toString() ?? ''
+  } catch (error) {
+    if (codeOf(error) === '') throw error
+    return ''
+  }
 }
 
 function exists({ fs }: CommandContext, path: string): boolean {

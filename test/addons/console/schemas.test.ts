@@ -288,7 +288,7 @@ test('an import encodes a dump with the schemas of its records, or refuses it', 
     'syntax = "proto3"; message Charge { int32 n = 1; } message Refund { int32 n = 1; }'
   await register('pay-value', { schemaType: 'PROTOBUF', schema })
   const imported = async (value: object, valueSchema: object, harness = bench) => {
-    const file = { topic: 't', name: 'dump.jsonl', form: { format: 'records' } }
+    const file = { topic: 't', name: 'dump.jsonl', form: { format: 'records' } } as const
     const base64 = btoa(`${JSON.stringify({ value, valueSchema })}\n`)
     const { records, failure } = await harness.sendRequest('parseImport', {
       file,

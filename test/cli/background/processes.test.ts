@@ -108,10 +108,32 @@ test("commands in a subfolder use the project's broker", async () => {
   fs.mkdirSync(path.join(inner, '.git'), { recursive: true })
   expect((await samsa(inner, ['stop'])).out).toContain('No broker is running')
 
-  expect((await samsa(sub, [...START, '--port', port])).error).toContain('already running')
+  // A start that fails leaves a samsa-data folder, which must not hide the project's broker.
+  expect((await samsa(sub, [...START, '--port', port])).code).not.toBe(0)
+  expect(fs.existsSync(path.join(sub, 'samsa-data'))).toBe(true)
   expect((await samsa(sub, ['status'])).code).toBe(0)
   expect((await samsa(sub, ['stop'])).out).toBe('Stopped the broker in ../../samsa-data.\n')
   await hasExited()
+  const { code, error } = await samsa(sub, ['topics'])
+  expect([code, error]).toEqual([1, expect.stringMatching(`is stopped.*\\s+localhost:${port}`)])
+})
+
+test("seed uses the registry of the project's broker, and names it in its advice", async () => {
+  const folder = newFolder()
+  await started(folder, ['--schema-registry-port', '0'])
+  fs.mkdirSync(path.join(folder, 'seed'))
+  const files = {
+    'seed.yaml': 'topics: { t: { records: t.jsonl } }\nschemas: { t-value: t.avsc }',
+    't.avsc': '"int"',
+    't.jsonl': '{"value":7}\n',
+  }
+  for (const [name, text] of Object.entries(files))
+    fs.writeFileSync(path.join(folder, 'seed', name), text)
+  expect((await samsa(folder, ['seed', 'seed'])).code).toBe(0)
+  expect((await samsa(folder, ['export', 'copy'])).code).toBe(0)
+  expect(fs.readFileSync(path.join(folder, 'copy/records/t.jsonl'), 'utf8')).toContain('"value":7')
+  await samsa(folder, ['topics', 'empty', 't'])
+  expect((await samsa(folder, ['seed', 'seed'])).error).toMatch(/--reload --schema-registry http/)
 })
 
 fullTest(

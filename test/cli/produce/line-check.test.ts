@@ -14,6 +14,7 @@ test.each([
   ['an array of records', '--json', '[\n{"value": 1},\n{"value": 2}\n]\n', '--format records'],
   ["Samsa's dump", '', `${OWN}\n`, 'pass --json'],
   ["kcat's dump", '-k :', KCAT, '--format records'],
+  ['the output of consume for an Avro topic', '', '\0\0\0\0\x01\x02\n\x04\n', '--json to both'],
   ['a gzip file', '', gzipSync('a\nb\n'), 'Decompress it first'],
 ])('%s is rejected before the first record', async (_, options, input, advice) => {
   const terminal = await Terminal.open()
