@@ -18,6 +18,6 @@ test.each(releasesWith('times'))(
     // Only the metadata says which record has moved the stream time of partition 1.
     await expect
       .poll(() => warnings.join('\n'), { timeout: 100_000 })
-      .toMatch(/future.*clicks.*2200/)
+      .toMatch(/clicks-1 has the timestamp 2200/)
   },
 )
