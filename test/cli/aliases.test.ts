@@ -31,6 +31,7 @@ test.each([
   ['consume -t a --last 1', 'consume a --last 1'],
   ['consume a -b -k', 'consume a --from-beginning --follow --key-separator=#'],
   ['-Cq -t a -p0 -o -5 -e', 'consume a --partition=0 --last=5'],
+  ['-G g a -e', 'consume --group=g a'],
   ['-G g a b -K:', 'consume --group=g a b --key-separator=:'],
   ['-P -t a -k ann -v', 'produce a --key=ann --partitioner=crc32'],
   ["topic produce a -f '%k %v\\n' -H a:b:c", 'produce a --key-separator=  --header=a=b:c'],

@@ -32,8 +32,8 @@ export const PRODUCE_ALIASES: Aliases = {
       beside: ['topic produce', 'topics produce', '-P', '-v', '--value'],
     },
     { typed: '-K|-S SEPARATOR', means: '--key-separator SEPARATOR' },
-    { typed: '-f|--format %kDELIMITER%v|%kDELIMITER%v\\n', means: '--key-separator DELIMITER' },
-    { typed: '-f|--format %v|%v\\n', means: '' },
+    { typed: '-f|--format %kDELIMITER%v\\n', means: '--key-separator DELIMITER' },
+    { typed: '-f|--format %v\\n', means: '' },
     {
       typed: `${READER} parse.key=true`,
       means: '',

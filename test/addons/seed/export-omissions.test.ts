@@ -87,6 +87,8 @@ test.each(['key', 'value'])('a %s with a schema ID needs a registry, or isRaw', 
 test.each([
   ['longs', ['0000000000000007', '0000018f00000007']],
   ['integers', ['00000007']],
+  ['windowed integers', ['00000007000001a2b3c4d5e6']],
+  ['texts after their length', ['0000000568656c6c6f']],
   ['hashes', ['0000a1b2c3d4e5f6a7', '00f1a1b2c3d4e5f6a7', '0017a1b2c3d4e5f6a7']],
 ])('%s are no evidence of a schema', async (_, values) => {
   const { warnings, exportAndLoad } = await startSource(values.map((one) => ({ value: hex(one) })))

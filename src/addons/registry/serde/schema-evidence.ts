@@ -4,6 +4,7 @@
 type Part = 'key' | 'value'
 
 const PREFIX_BYTES = 5
+const INT_BYTES = 4
 const LONG_BYTES = 8
 
 export class SchemaEvidence {
@@ -25,6 +26,11 @@ export class SchemaEvidence {
 function voteOf(bytes: Uint8Array | null): -1 | 0 | 1 {
   // Eight bytes are more likely a long, such as a count.
   if (bytes?.[0] !== 0 || bytes.length <= PREFIX_BYTES || bytes.length === LONG_BYTES) return 0
+  // A 32-bit integer also starts with zeros, as the length of the rest or before a 64-bit time.
+  const isLength = bytes[1] === 0 && bytes[2]! * 256 + bytes[3]! === bytes.length - INT_BYTES
+  const hasTime =
+    bytes.length >= INT_BYTES + LONG_BYTES && bytes[4] === 0 && bytes[5] === 0 && bytes[6]! <= 1
+  if (isLength || hasTime) return -1
   // No registry has an ID of 0, or of 2^24 and more.
   return bytes[1] === 0 && (bytes[2]! | bytes[3]! | bytes[4]!) !== 0 ? 1 : -1
 }

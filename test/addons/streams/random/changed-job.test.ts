@@ -74,7 +74,7 @@ test.each(seedsOf(1, 32, 4))('a reset after seeding is rejected, with seed %i', 
 async function replaceWithSeed({ admin, pass, remove, now }: VirtualStage) {
   const all = (await pass(admin.metadata(null))).topics
   const topics = all.filter(({ isInternal }) => !isInternal).map(({ name }) => name!)
-  const options = { topics, maxRecords: 1000, registry: undefined, isRaw: true }
+  const options = { topics, maxRecords: 1000, registry: undefined }
   const exporting = exportFiles(admin, { ...options, warn() {}, exported() {} })
   // The export ends by loading a module, which takes real time and would outlast `pass`.
   await pass(admin.sleep(2000))
