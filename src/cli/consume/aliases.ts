@@ -43,12 +43,7 @@ export const CONSUME_ALIASES: Aliases = {
     { typed: '--include|--whitelist TEXT', means: 'TEXT --regex' },
     { typed: '-p|--partitions N', means: '--partition N' },
     { typed: '-G TEXT', means: '--group TEXT' },
-    {
-      typed: '-e|--exit',
-      means: '',
-      defaults: [{ ...FROM_BEGINNING, unless: [...STARTS, '--group'] }],
-      cancels: '--follow',
-    },
+    { typed: '-e|--exit', means: '', defaults: [FROM_BEGINNING], cancels: '--follow' },
     { typed: `-b ${WITHOUT_VALUE}`, means: '--from-beginning', ...FOLLOWING },
     { typed: `${OFFSET} beginning|start|oldest|earliest`, means: '--from-beginning', ...FOLLOWING },
     { typed: `${OFFSET} end|newest|latest`, means: '--last 0', ...FOLLOWING },
