@@ -42,7 +42,7 @@ export const CONSUME_ALIASES: Aliases = {
     { typed: '-t NAME', means: 'NAME', ...AS_KCAT },
     { typed: '--include|--whitelist TEXT', means: 'TEXT --regex' },
     { typed: '-p|--partitions N', means: '--partition N' },
-    { typed: '-G TEXT', means: '--group TEXT' },
+    { typed: '-G TEXT', means: '--group TEXT', cancels: '--from-beginning' },
     { typed: '-e|--exit', means: '', defaults: [FROM_BEGINNING], cancels: '--follow' },
     { typed: `-b ${WITHOUT_VALUE}`, means: '--from-beginning', ...FOLLOWING },
     { typed: `${OFFSET} beginning|start|oldest|earliest`, means: '--from-beginning', ...FOLLOWING },

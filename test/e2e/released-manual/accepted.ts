@@ -20,6 +20,7 @@ export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
             `names: samsa ${command} ${option} VALUE has the default "the broker of samsa run, the project's background broker, or localhost:9092" instead of "localhost:9092"`,
         ),
       ),
+    'names: samsa seed --schema-registry VALUE has the default "the registry of the project\'s broker" instead of "none"',
     'names: samsa status -d VALUE has the default "the project\'s samsa-data" instead of "./samsa-data"',
     'names: samsa status --data-dir VALUE has the default "the project\'s samsa-data" instead of "./samsa-data"',
     'names: samsa logs -d VALUE has the default "the project\'s samsa-data" instead of "./samsa-data"',
@@ -32,6 +33,7 @@ export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
   'Pass --max or --raw to samsa export': [
     'names: samsa export -n VALUE has the default "all records" instead of "1000"',
     'names: samsa export --max VALUE has the default "all records" instead of "1000"',
+    'names: samsa export --schema-registry VALUE has the default "the registry of the project\'s broker" instead of "none"',
   ],
   'Save files as UTF-8': [
     'names: samsa produce --encoding VALUE has the default "UTF-8, or by its byte order mark" instead of "UTF-8 or UTF-16"',
