@@ -90,6 +90,11 @@ const double = fixedSizeSerde(
   (from) => from.readDoubleBE(),
 )
 
+/** Names a serde of binary numbers. Any such serde can misread the bytes of another. */
+export function numberFormatOf(serde: unknown): string | undefined {
+  return Object.entries({ long, integer, double }).find(([, known]) => known === serde)?.[0]
+}
+
 /**
  * This overload cannot be called and exists only for type inference. TypeScript resolves a call
  * last if one of its overloads is generic and returns a function. In `mapValues(mapper,

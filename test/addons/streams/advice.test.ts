@@ -117,16 +117,18 @@ const ADVICE = [
         ['1', '2'],
       ],
       [
-        /extractor replace such times/,
-        (stage) => {
-          const now = stage.now()
-          return results(
-            stage,
-            windows({ timestamp: (_key, value) => Math.min(value, now) }),
-            ahead(stage),
-          )
+        /extractor throw for such times, so that unreadableRecords applies/,
+        async (stage) => {
+          const timestamp = (_key, value) => {
+            if (value > stage.now()) throw new Error('in the future')
+            return Number(value)
+          }
+          const options = { unreadableRecords: 'skip' }
+          const found = await results(stage, windows({ timestamp }), ahead(stage), { options })
+          expect(stage.messages.splice(0)).toEqual([expect.stringContaining('Skipping a record')])
+          return found
         },
-        ['1', '2'],
+        ['1'],
       ],
     ],
   },

@@ -190,10 +190,10 @@ describe('a change that would give a wrong total', () => {
     for (const partition of [0, 1]) await send('in', ['a'], { key: `${partition}`, partition })
     const acceptChanges = ['store:KSTREAM-AGGREGATE-STATE-STORE-0000000002']
     for (const [define, options] of [
-      [unnamed()],
+      [unnamed(), {}],
       [unnamed(filtered), { acceptChanges }],
-      [unnamed(filtered)],
-    ]) {
+      [unnamed(filtered), {}],
+    ] as const) {
       await run(define, options)
       await close()
     }
@@ -235,6 +235,24 @@ describe('a change that would give a wrong total', () => {
     kafka.faults.add({ api: 'OffsetFetch', times: 1, then: { error: 'UNKNOWN_SERVER_ERROR' } })
     await expect(start(unnamed(filtered))).rejects.toThrow('UNKNOWN_SERVER_ERROR')
   })
+})
+
+test('a sum whose serde has changed from long to double is rejected', async () => {
+  const { send, run, close, values, messages } = await virtualStage({ in: 1, out: 1 })
+  for (const value of [streams.Serdes.long, streams.Serdes.double, streams.Serdes.long]) {
+    await send('in', [2])
+    const add = (_key, amount, sum) => sum + Number(amount)
+    await run((builder) =>
+      write(
+        input(builder)
+          .groupByKey()
+          .aggregate(() => 0, add, { as: 'sum', value }),
+      ),
+    )
+    await close()
+  }
+  expect(messages).toEqual(matching(/store sum have changed from Serdes.long to Serdes.double/))
+  expect(await values('out')).toEqual(['2', '4', '6'])
 })
 
 test('a recreated side of a join is rejected, although the other side has offsets', async () => {

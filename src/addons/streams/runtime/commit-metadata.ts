@@ -45,6 +45,8 @@ export interface Named {
 export interface StoreLayout extends Named {
   readonly kind: StoreKind | undefined
   readonly windows: string | undefined
+  /** The serde of its values, if they are binary numbers. Missing up to 0.10.0. */
+  readonly numbers?: string | undefined
   /** True if no repartition topic is between the input and the store. */
   readonly isDirect: boolean
   /**

@@ -30,8 +30,8 @@ const MAX_EPOCH_SECONDS = 1e10
 const MIN_UNMATCHED = 100
 
 export const FUTURE_TIME_REMEDY =
-  "Correct the producer's clock, or make the timestamp extractor replace such times, or throw so " +
-  'that unreadableRecords applies'
+  "Correct the producer's clock, or make the timestamp extractor throw for such times, so that " +
+  'unreadableRecords applies'
 
 interface LateRecords {
   count: number

@@ -154,6 +154,7 @@ export function keyValueStoreBuilder<K, V>(
   return markResumable('key-value', {
     name,
     retentionMs: null,
+    valueSerde: serdes.value,
     build: (context) => new KeyValueStore(name, serdes, context),
   })
 }

@@ -150,6 +150,7 @@ export function sessionStoreBuilder<K, V>(
   return markResumable('session', {
     name,
     retentionMs,
+    valueSerde: serdes.value,
     build: (context) => new SessionStore(name, serdes, retentionMs, context),
   })
 }

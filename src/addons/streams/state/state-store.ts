@@ -94,6 +94,8 @@ export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly retentionMs: number | null
   /** Internal: describes an operator's windows. Commits store this text, so it must not change. */
   readonly windows?: string
+  /** Internal: the serde of a built-in store's values. */
+  readonly valueSerde?: unknown
   build(context: StoreContext): S
 }
 

@@ -208,6 +208,7 @@ export function windowStoreBuilder<K, V>(
   return markResumable('window', {
     name,
     retentionMs: options.retentionMs,
+    valueSerde: serdes.value,
     build: (context) => new WindowStore(name, serdes, options, context),
   })
 }

@@ -1,5 +1,6 @@
 // Describes the part of a topology that an input topic feeds. Each commit stores this layout, so
 // that the next run can compare it with its own.
+import { numberFormatOf } from '../../serdes.ts'
 import { storeKind } from '../../state/state-store.ts'
 import type { Topology } from '../../topology.ts'
 import { checksumOf, type Layout, type Named, type StoreLayout } from '../commit-metadata.ts'
@@ -24,9 +25,9 @@ export function layoutOf(
     // Of a join's stores, only one has `windows`.
     const side =
       windows && fedWriters.length === 1 ? topology.joinSides.get(fedWriters[0]!) : undefined
-    return [
-      { name, outputs: outputsOf(writers[0]!), kind: storeKind(store), windows, isDirect, side },
-    ]
+    const numbers = numberFormatOf(store.valueSerde)
+    const outputs = outputsOf(writers[0]!)
+    return [{ name, outputs, kind: storeKind(store), windows, numbers, isDirect, side }]
   })
   const repartitions = topology
     .sources()

@@ -54,8 +54,11 @@ function accepting(store: string, effect: string): Pick<Change, 'acceptance'> {
 }
 
 function lostBuffer(name: string): Change {
+  const renamed = isGeneratedName(name)
+    ? ". Adding or removing an operator renames such a store, unless its operator has the option 'name'"
+    : ''
   return {
-    problem: `Store ${name} is gone from the topology, but still holds results back`,
+    problem: `Store ${name} is gone from the topology, but still holds results back${renamed}`,
     remedy: UNDO,
     ...accepting(name, 'these results are lost'),
   }
@@ -126,13 +129,18 @@ function wasFed({ topology }: Comparison, { commits }: Input, store: string): bo
 /** Returns the first change to a store that keeps its name, and would misread its entries. */
 function changedStore(comparison: Comparison, input: Input, store: StoreLayout): Change | null {
   const { topic, stores, oldStores } = input
-  const { name, side } = store
+  const { name, numbers, side } = store
   const oldVersions = oldStores.filter((old) => old.name === name)
   if (oldVersions.length === 0) return null
 
   // A custom store may wrap a built-in one.
   if (store.kind && oldVersions.every((old) => old.kind && shapeOf(old) !== shapeOf(store))) {
     const problem = `Store ${name} has changed from ${shapeOf(oldVersions[0]!)} to ${shapeOf(store)}`
+    return { problem, remedy: `${UNDO}. A store with another name starts empty` }
+  }
+
+  if (numbers && oldVersions.every((old) => old.numbers && old.numbers !== numbers)) {
+    const problem = `The values of store ${name} have changed from Serdes.${oldVersions[0]!.numbers} to Serdes.${numbers}`
     return { problem, remedy: `${UNDO}. A store with another name starts empty` }
   }
 
