@@ -77,10 +77,7 @@ async function seedWith(
     warn: (message) => log.warn(message),
     progress: print,
   })
-  const registryUrl =
-    loaded.schemas.length === 0
-      ? undefined
-      : (options['schema-registry'] ?? (await ownRegistryUrl(context, options)))
+  const registryUrl = await registryUrlFor(context, loaded, options)
   const seed = { ...loaded, topics: loaded.topics.map((topic) => ({ ...topic, registryUrl })) }
   const registry = await registryFor(context, client, seed, registryUrl)
   const existing = await existingTopics(client, seed)
@@ -129,6 +126,11 @@ async function seedWith(
     `A client wrote to ${result.keptTopics.join(', ')} before the seed's records, so those were ` +
       'skipped. Stop the producers, and run the command again.',
   )
+}
+
+async function registryUrlFor(context: CommandContext, seed: Seed, options: Options) {
+  if (seed.schemas.length === 0) return undefined
+  return options['schema-registry'] ?? (await ownRegistryUrl(context, options))
 }
 
 async function registryFor(

@@ -27,7 +27,7 @@ function voteOf(bytes: Uint8Array | null): -1 | 0 | 1 {
   // Eight bytes are more likely a long, such as a count.
   if (bytes?.[0] !== 0 || bytes.length <= PREFIX_BYTES || bytes.length === LONG_BYTES) return 0
   // A 32-bit integer also starts with zeros, as the length of the rest or before a 64-bit time.
-  const isLength = bytes[1] === 0 && bytes[2]! * 256 + bytes[3]! === bytes.length - INT_BYTES
+  const isLength = bytes[1] === 0 && bytes.length - INT_BYTES === bytes[2]! * 256 + bytes[3]!
   const hasTime =
     bytes.length >= INT_BYTES + LONG_BYTES && bytes[4] === 0 && bytes[5] === 0 && bytes[6]! <= 1
   if (isLength || hasTime) return -1

@@ -44,8 +44,13 @@ export class Planner {
   static async open(options: PlannerOptions): Promise<Planner> {
     const { client, topology, names } = options
     const planner = new Planner(options, await countPartitions(client, topology, names))
-    planner.#missing = await findMissingTopics(client, planner.#plan.internalTopics)
+    await planner.findMissing()
     return planner
+  }
+
+  /** Looks up which internal topics `isNew` reports. */
+  async findMissing(): Promise<void> {
+    this.#missing = await findMissingTopics(this.#options.client, this.#plan.internalTopics)
   }
 
   /** Creates the missing internal topics, and updates the configuration of the others. */

@@ -19,19 +19,27 @@ export async function compareWithLastRun(
   options: Omit<Comparison, 'committed' | 'layouts'>,
   accepted: readonly string[],
 ): Promise<void> {
+  const isAccepted = ({ acceptance }: Change) => acceptance && accepted.includes(acceptance.name)
+  if ((await findChanges(options)).every(isAccepted)) return
+  // Another instance may have created the topics, or made its first commit, between two lookups.
+  await options.planner.findMissing()
+  const changes = await findChanges(options)
+  if (changes.every(isAccepted)) return
+  throw new StreamsError('CHANGED', describe(options.names.applicationId, changes, accepted))
+}
+
+async function findChanges(options: Omit<Comparison, 'committed' | 'layouts'>): Promise<Change[]> {
   const { client, names, planner } = options
   const committed = await committedOffsetsAndMetadata(client, names.applicationId)
   const layouts = new Map(
     inputsOf(planner.plan()).map((topic) => [topic, layoutOf(options, topic)]),
   )
   const comparison = { ...options, committed, layouts }
-  const changes = [
+  return [
     ...(await compareStores(comparison)),
     ...(await compareRepartitionTopics(comparison)),
     ...(await compareOffsets(comparison)),
   ]
-  if (changes.every(({ acceptance }) => acceptance && accepted.includes(acceptance.name))) return
-  throw new StreamsError('CHANGED', describe(names.applicationId, changes, accepted))
 }
 
 function describe(id: string, changes: readonly Change[], accepted: readonly string[]): string {
