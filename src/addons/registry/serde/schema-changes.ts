@@ -4,6 +4,7 @@ import { decimalOf } from '../formats/avro/logical.ts'
 import type { AvroType } from '../formats/avro/schema.ts'
 import type { Schema } from '../formats/format.ts'
 import type { LinkedField } from '../formats/protobuf/link.ts'
+import { isVarint32 } from '../formats/protobuf/wire.ts'
 import { messagesOf } from './record-codec.ts'
 
 /**
@@ -18,6 +19,18 @@ export function textChange(writer: Schema, own: Schema): string | undefined {
       return `${field} has the type ${kind} in the record, but ${ownKind} in the serde's schema`
   }
   return undefined
+}
+
+/** Whether a 32-bit Protobuf field of `own` has another type in `writer`, and may not hold it. */
+export function narrowsInteger(writer: Schema, own: Schema): boolean {
+  const placeOf = (name: string, { number }: LinkedField) => name.replace(/[^.]*$/, `${number}`)
+  const written = new Map(
+    Array.from(protobufFields(writer), ([name, field]) => [placeOf(name, field), field.type]),
+  )
+  return [...protobufFields(own)].some(
+    ([name, field]) =>
+      isVarint32(field.type) && field.type !== (written.get(placeOf(name, field)) ?? field.type),
+  )
 }
 
 /** Returns the fields of a Protobuf schema and of the messages that it uses, by full name. */

@@ -12,7 +12,7 @@ import { PLAIN } from '../formats/representation.ts'
 import { recordTypeOf } from './record-codec.ts'
 import type { RegisteredSchema, RegistryClient, SchemaToRegister } from './registry-client.ts'
 import { MAX_CACHED_SCHEMAS, RegistryError } from './registry-client.ts'
-import { protobufFields, textChange } from './schema-changes.ts'
+import { narrowsInteger, protobufFields, textChange } from './schema-changes.ts'
 import { type FramedDecoder, framedDecoder, framedEncoder } from './schema-records.ts'
 import { type SchemaKey, schemaKeyOf } from './wire.ts'
 
@@ -62,15 +62,18 @@ export async function openValueSerde(
   const reading = {
     reader: schema === undefined ? undefined : own.schema,
     message: type.type === 'PROTOBUF' ? type.message : undefined,
-    protobuf: { keepsUnknown: true },
     avroLengthPrefix,
     onLoss,
   }
   const decoderOf = ({ schema: writer }: RegisteredSchema): FramedDecoder<unknown> => {
     const isConverted = reading.reader?.type === writer.type
     const change = isConverted ? undefined : textChange(writer, own.schema)
-    if (change === undefined)
-      return notingFields(isConverted ? own.schema : writer, framedDecoder(writer, PLAIN, reading))
+    if (change === undefined) {
+      const rejectsOverflow = isConverted && narrowsInteger(writer, own.schema)
+      const protobuf = { keepsUnknown: true, rejectsOverflow }
+      const decode = framedDecoder(writer, PLAIN, { ...reading, protobuf })
+      return notingFields(isConverted ? own.schema : writer, decode)
+    }
     return () => {
       throw new InvalidRecord(`${change}. Pass the option schema, so that the serde converts it.`)
     }

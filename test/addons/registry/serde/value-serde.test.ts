@@ -379,6 +379,28 @@ describe('values that are passed on', () => {
     expect(job.decode(bytes)).toStrictEqual({ id: 'a', total: 500, tip: 0 })
   })
 
+  test.each([
+    ['int64', 'int32', 3_000_000_000],
+    ['int64', 'int32', 2 ** 40 + 5],
+    ['sint64', 'sint32', -(2 ** 40)],
+    ['uint32', 'int32', 2 ** 31],
+    ['int32', 'uint32', -5],
+  ])('a Protobuf %s is read as %s only if it fits, unlike %i', async (written, own, large) => {
+    const [wide, narrow] = [proto(`${written} amount = 1;`), proto(`${own} total = 1;`)]
+    const { encode } = await serdeOf('PROTOBUF', wide)
+    const { decode } = await serdeOf('PROTOBUF', wide, narrow)
+    expect(decode(encode({ amount: 7 }))).toEqual({ total: 7 })
+    expect(() => decode(encode({ amount: large }))).toThrow(`is out of range for ${own}`)
+  })
+
+  test('an unknown Protobuf field is not written as a field of another wire type', async () => {
+    const written = proto('int32 id = 1; string note = 2;')
+    const bytes = (await serdeOf('PROTOBUF', written)).encode({ id: 1, note: 'x' })
+    const value = (await serdeOf('PROTOBUF', written, proto('int32 id = 1;'))).decode(bytes)
+    const { encode } = await serdeOf('PROTOBUF', proto('int32 id = 1; int32 total = 2;'))
+    expect(() => encode(value)).toThrow('does not have the type of total')
+  })
+
   describe('Protobuf fields that a schema lacks', () => {
     const any = 'import "google/protobuf/any.proto";'
     const fields = 'string id = 1; repeated M items = 2; google.protobuf.Any more = 3;'

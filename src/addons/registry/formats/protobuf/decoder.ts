@@ -13,13 +13,15 @@ import { literalOfBytes } from './string-literals.ts'
 import { Occurrences } from './occurrences.ts'
 import { type UnknownFields, unknownFieldsOf, withUnknownFields } from './unknown-fields.ts'
 import { ANY, hasOwnForm, NULL_VALUE, ownForm } from './well-known-json.ts'
-import { FieldScanner, GROUP, integerRange, LENGTH, wireTypeOf } from './wire.ts'
+import { FieldScanner, GROUP, integerRange, isVarint32, LENGTH, wireTypeOf } from './wire.ts'
 
 export interface ProtobufJsonOptions {
   /** Use JSON names (`firstName`) and print 64-bit integers as strings, as Google's printers do. */
   readonly isStandard?: boolean | undefined
   /** Attach the fields that the schema lacks to each message, so that the encoder writes them. */
   readonly keepsUnknown?: boolean
+  /** Rejects a varint that does not fit its 32-bit field. Default: it is truncated, as in protoc. */
+  readonly rejectsOverflow?: boolean
 }
 
 interface DecoderOptions extends ProtobufJsonOptions {
@@ -83,6 +85,7 @@ export class ProtobufDecoder<Value> {
   readonly #isLiteral: boolean
   readonly #isStandard: boolean
   readonly #keepsUnknown: boolean
+  readonly #rejectsOverflow: boolean
   readonly #readers = new Map<MessageType, Read>()
   readonly #plans = new Map<MessageType, MessagePlan>()
   readonly #scanner = new FieldScanner()
@@ -93,8 +96,10 @@ export class ProtobufDecoder<Value> {
   constructor(
     schema: TypeLookup,
     representation: Representation<Value>,
-    { isStandard = false, isLiteral = false, keepsUnknown = false }: DecoderOptions = {},
+    options: DecoderOptions = {},
   ) {
+    const { isStandard = false, isLiteral = false, keepsUnknown = false } = options
+    this.#rejectsOverflow = options.rejectsOverflow ?? false
     this.#schema = schema
     this.#representation = representation
     this.#isLiteral = isLiteral
@@ -352,6 +357,8 @@ export class ProtobufDecoder<Value> {
   }
 
   #numberReader(type: string | EnumType): Read {
+    if (this.#rejectsOverflow && isVarint32(type))
+      return exactVarintReader(type, this.#representation)
     const read = numberReader(type, this.#representation, this.#isStandard)
     if (!this.#isLiteral) return read
     return (input) => {
@@ -418,6 +425,16 @@ function keyText(key: unknown): string {
   if (typeof key === 'string') return key
   if (key instanceof JsonNumber) return key.text
   return String(typeof key === 'number' || typeof key === 'bigint' ? key : key === true)
+}
+
+function exactVarintReader(type: string, representation: Representation): Read {
+  const { isSigned } = integerRange(type)
+  return (input) => {
+    const value = type === 'sint32' ? input.zigzag() : input.varint(true)
+    if (wrapInteger(value, 32, isSigned) !== value)
+      input.cursor.fail(`has the integer ${value}, which is out of range for ${type}`)
+    return representation.integer(value)
+  }
 }
 
 function numberReader(

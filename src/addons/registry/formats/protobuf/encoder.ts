@@ -9,7 +9,7 @@ import { builtInType, serializedIn, typeNameIn } from './any.ts'
 import type { EnumType, LinkedField, MessageType, TypeLookup } from './link.ts'
 import { mapEntryOf } from './link.ts'
 import { ANY, hasOwnForm, NULL_VALUE, plainForm } from './well-known-json.ts'
-import { GROUP_END, integerRange, LENGTH, wireTypeOf } from './wire.ts'
+import { acceptsWire, GROUP_END, integerRange, LENGTH, wireTypeOf } from './wire.ts'
 
 type Write = (datum: Datum, output: ByteWriter) => void
 
@@ -119,7 +119,10 @@ export class ProtobufEncoder {
     // This schema may have a field that the reading one lacked. A value that is given for it wins.
     for (const { number, bytes } of unknownFields.fields) {
       const known = fields.find(({ field }) => field.number === number)
-      if (known === undefined || given[known.position] === undefined) output.put(bytes)
+      if (known !== undefined && given[known.position] !== undefined) continue
+      if (known !== undefined && !acceptsWire(known.field, bytes[0]! & 7))
+        cursor.fail(`has an unknown field ${number} that does not have the type of ${known.name}`)
+      output.put(bytes)
     }
   }
 

@@ -18,6 +18,15 @@ export function wireTypeOf({ type, isGroup }: LinkedField): number {
   return type === 'double' || type.endsWith('fixed64') ? FIXED64 : VARINT
 }
 
+/** A repeated field can also be packed. */
+export function acceptsWire(field: LinkedField, wire: number): boolean {
+  return wire === wireTypeOf(field) || (field.isRepeated && wire === LENGTH)
+}
+
+export function isVarint32(type: unknown): type is 'int32' | 'uint32' | 'sint32' {
+  return type === 'int32' || type === 'uint32' || type === 'sint32'
+}
+
 /** Returns the width and signedness of an integer type, such as `sfixed32`. */
 export function integerRange(type: string): { bits: 32 | 64; isSigned: boolean } {
   return { bits: type.endsWith('32') ? 32 : 64, isSigned: type[0] !== 'u' && type[0] !== 'f' }
