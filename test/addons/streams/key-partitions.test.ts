@@ -206,6 +206,19 @@ describe('an aggregation', () => {
     expect(messages).toEqual(STOPPED)
   })
 
+  test('that starts at the end ignores the partitioner of earlier records', async () => {
+    const stage = await setUp('crc32', 'crc32')
+    await stage.run((builder) =>
+      builder
+        .stream('in', { ...text, reset: 'latest' })
+        .groupByKey()
+        .count(),
+    )
+    await stage.write('in', 'murmur2')
+    await stage.cluster.pass(10_000)
+    expect(stage.messages).toEqual([])
+  })
+
   test('of different keys from two partitioners is right', async () => {
     const stage = await setUp('murmur2', 'murmur2', KEYS.slice(0, 20))
     await stage.create('out', 1)

@@ -85,7 +85,8 @@ export class KeyPartitions {
       }),
     )
     for (const { operator, sample, records, isResumed } of sampled) {
-      await sample.survey(this.#options.client, { isResumed })
+      if (!this.#startsAtEnd(sample.of.topic))
+        await sample.survey(this.#options.client, { isResumed })
       for (const record of records) {
         const evidence = operator.isJoin
           ? joinEvidence(operator, sample, record)
@@ -96,6 +97,12 @@ export class KeyPartitions {
         throw misplacedError(operator, evidence)
       }
     }
+  }
+
+  /** The earlier records of such a topic prove nothing, because no task may have processed them. */
+  #startsAtEnd(topic: string): boolean {
+    const { names, topology } = this.#options
+    return topology.sources().some((one) => one.reset === 'latest' && names.isRead(one, topic))
   }
 
   #operatorsOf({ topic, records }: PolledPartition): readonly Operator[] {
