@@ -207,6 +207,42 @@ describe('a backlog in two instances', () => {
     },
   )
 
+  fullTest('loses no final result that a second window aggregates', async () => {
+    const [PAGES, MINUTES] = [4, 40]
+    const stage = await virtualStage({ in: 2, out: 1 })
+    const { clock } = stage.cluster
+    const pause = () => new Promise<void>((resolve) => clock.at(clock.monotonic() + 100, resolve))
+    const define = (builder) =>
+      counts(
+        builder
+          .stream('in', text)
+          .mapValuesAsync(async (page, key) => (key === 'slow' ? pause().then(() => page) : page), {
+            ...text,
+            concurrency: 1,
+          })
+          .groupBy((_, page) => page, text)
+          .windowedBy(BY_MINUTE)
+          .count({ as: 'first' })
+          .suppress(Suppressed.untilWindowCloses({ name: 'first-final' }))
+          .toStream()
+          .map((_, n) => ['all', `${n}`], text)
+          .groupByKey(text),
+      )
+    stage.start(define)
+    await stage.run(define)
+    await stage.cluster.pass(10_000)
+    const start = Math.floor(stage.now() / MINUTE - 300) * MINUTE
+    const records = Array.from({ length: (MINUTES + 1) * PAGES * 2 }, (_, i) => ({
+      key: Buffer.from(i % 2 === 1 ? 'slow' : 'fast'),
+      value: Buffer.from(`page ${(i >> 1) % PAGES}`),
+      partition: i % 2,
+      timestamp: start + Math.floor(i / 2 / PAGES) * MINUTE + (i % (2 * PAGES)) * 3000,
+    }))
+    await stage.pass(produce(stage.admin, 'in', records))
+    await stage.cluster.pass(21_000)
+    expect([await totalOf(stage), stage.messages]).toEqual([MINUTES * PAGES, []])
+  })
+
   test('is not held up by an empty partition, or by transaction markers', async () => {
     const stage = await virtualStage({ source: 2, in: 3, out: 1 })
     // Another job writes the input in transactions, of which each ends with a marker.

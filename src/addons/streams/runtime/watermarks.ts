@@ -160,7 +160,7 @@ export class Watermarks {
 
   /** Returns the time up to which the tasks of a sub-topology have written their results. */
   async #outflowOf(part: number, inflow: number, behind: PlannedTask[]): Promise<number> {
-    const { client, names, planner } = this.#options
+    const { client, clock, names, planner } = this.#options
     const tasks = [...planner.plan().tasks.values()].filter((task) => task.part.id === part)
     const ends = await this.#endsOf(part, tasks)
     const commits = await committedOffsetsAndMetadata(client, names.applicationId)
@@ -168,13 +168,16 @@ export class Watermarks {
       const commitOf = (topic: string) => commits.get(topic)?.get(task.partition)
       const metadata = task.topics.map((topic) => parseMetadata(commitOf(topic)?.metadata))
       const streamTime = maxOf(metadata.map(({ newest }) => newest?.timestamp ?? -1))
-      // A timestamp that the task has deferred may release buffered results.
-      const deferred = metadata.flatMap(({ ahead = [] }) => ahead).filter((ms) => ms > streamTime)
+      // A timestamp that the task has deferred may release buffered results. Even one after
+      // `inflow` counts, because it can stand for earlier ones that were merged into it.
+      const isHolding = metadata
+        .flatMap(({ ahead = [] }) => ahead)
+        .some((ms) => ms > streamTime && ms <= clock.now())
       const progress = getOrCreate(this.#committed, task.id, () => new Progress())
       progress.add({ ends: ends[i]!, inflow })
       progress.check(
         (mark) =>
-          deferred.every((ms) => ms > mark.inflow) &&
+          !isHolding &&
           [...mark.ends].every(([topic, end]) => (commitOf(topic)?.offset ?? 0) >= end),
       )
       const time = Math.max(progress.time, streamTime)
