@@ -153,18 +153,24 @@ export class ActiveTask {
       this.positions.set(topic, position)
       this.#inputs.push(position)
     }
-    this.#deferUncommittedTimes()
+    this.#observeWindows()
     this.limitTime()
     task.start()
   }
 
-  /** Without transactions, a changelog can have a future window that no commit has recorded. */
-  #deferUncommittedTimes(): void {
+  /**
+   * Takes the times that no commit has recorded from the windows. Moving the offsets erases those
+   * times. Without transactions, a changelog can also be ahead of the last commit.
+   */
+  #observeWindows(): void {
     const { client, isExactlyOnce, planned, task } = this.#options
-    if (isExactlyOnce || planned.part.stores.every(({ windows }) => windows === undefined)) return
-    for (const { expiry } of task.stores.values())
-      if (expiry !== undefined && expiry.newest > client.clock.now())
-        task.deferred.add(expiry.newest)
+    if (planned.part.stores.every(({ windows }) => windows === undefined)) return
+    for (const { name, windows } of planned.part.stores) {
+      const newest = task.stores.get(name)!.expiry?.newest ?? -1
+      if (newest > client.clock.now()) task.deferred.add(newest)
+      else if (isExactlyOnce && windows !== undefined && !task.observedTimes.has(name))
+        task.observedTime(name).ms = Math.max(0, newest)
+    }
   }
 
   /** Limits stream time to the clock, and to the watermark of the upstream tasks. */

@@ -11,12 +11,15 @@ import {
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
 import { parseMetadata } from './commit-metadata.ts'
+import { findRecord } from './evidence.ts'
+import { layoutOf } from './last-run/layout.ts'
+import { countsAgain } from './last-run/offsets.ts'
 import type { Names } from './plan.ts'
 
 /**
  * Deletes the internal topics of this topology and of the last run, and then the group. In that
  * order, a second call completes an interrupted one. Rejects with StreamsError if the group has
- * members, and with KafkaError, PeerError or ClientError.
+ * members or the next run would count records twice, and with KafkaError, PeerError or ClientError.
  */
 export async function resetApplication(
   client: Client,
@@ -27,11 +30,42 @@ export async function resetApplication(
   const describe = async () => (await findGroup(client, applicationId))?.groupState
   const state = await describeForReset(client, applicationId, describe)
   if (state && state !== 'Empty' && state !== 'Dead') throw runningError(applicationId)
+  await requireEmptyIntermediateTopics(client, topology, names)
   await deleteAll(client, await internalTopicsOf(client, topology, names))
   const { errorCode } = await deleteGroup(client, applicationId)
   if (errorCode === errors.NON_EMPTY_GROUP) throw runningError(applicationId)
   if (errorCode !== errors.NONE && errorCode !== errors.GROUP_ID_NOT_FOUND)
     throw new KafkaError(errorCode, `Failed to delete group ${applicationId}`)
+}
+
+/**
+ * The next run would read the old records of a topic that it both writes and reads, and then write
+ * them again. That topic is the user's, so its records are not deleted here.
+ */
+async function requireEmptyIntermediateTopics(
+  client: Client,
+  topology: Topology,
+  names: Names,
+): Promise<void> {
+  const committed = await committedOffsetsAndMetadata(client, names.applicationId)
+  const replayed = topology.sources().filter(({ reset }) => reset !== 'latest')
+  for (const sink of topology.whole().nodes) {
+    if (sink.kind !== 'sink' || typeof sink.topic !== 'string') continue
+    const { topic } = sink
+    if (topology.repartitionTopics.has(topic) || !committed.has(topic)) continue
+    const ancestors = topology.ancestorsOf(sink.name)
+    const isRepeated =
+      replayed.some((source) => topology.reads(source, topic)) &&
+      replayed.some(({ name }) => ancestors.has(name))
+    const { stores } = layoutOf({ topology, names }, topic)
+    const isCounted = stores.some(({ name }) => countsAgain({ topology, names }, topic, name))
+    if (!isRepeated || !isCounted || !(await findRecord(client, topic))) continue
+    throw new StreamsError(
+      'CHANGED',
+      `Cannot reset ${names.applicationId}, because it would count the records of ${topic} twice: ` +
+        'it both writes and reads that topic. Recreate the topic or delete its records first',
+    )
+  }
 }
 
 /** It does not go by prefix, because another applicationId can start with this one. */

@@ -161,7 +161,11 @@ async function storesThatCountAgain(
  * A table that reads its records again ends with the same rows, and so do the tables that are
  * computed from it. But the repartition topic of KTable.groupBy has additions and subtractions.
  */
-function countsAgain({ topology, names }: Comparison, topic: string, store: string): boolean {
+export function countsAgain(
+  { topology, names }: Pick<Comparison, 'topology' | 'names'>,
+  topic: string,
+  store: string,
+): boolean {
   const writer = topology.writersOf(store)[0]!
   if (TABLE_SOURCE.test(writer)) return false
   return !TABLE_OPERATOR.test(writer) || topology.tableUpdateTopics.has(names.inTopology(topic))
