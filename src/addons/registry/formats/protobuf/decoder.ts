@@ -20,7 +20,7 @@ export interface ProtobufJsonOptions {
   readonly isStandard?: boolean | undefined
   /** Attach the fields that the schema lacks to each message, so that the encoder writes them. */
   readonly keepsUnknown?: boolean
-  /** Rejects a varint that does not fit its 32-bit field. Default: it is truncated, as in protoc. */
+  /** Rejects a varint that does not fit its 32-bit field. Default: it is truncated. */
   readonly rejectsOverflow?: boolean
 }
 
