@@ -11,7 +11,7 @@ export const RELEASE = 'ad3478b5'
  *   'Pass --limit instead of --max': ['names: samsa consume --max VALUE is missing'],
  */
 export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
-  'Pass -b to reach localhost:9092 from a project with its own broker': [
+  'Pass `-b` to reach `localhost:9092` from a project with its own broker.': [
     ...'topics produce consume groups transactions flow findings schema-registry rest-proxy console mqtt seed export'
       .split(' ')
       .flatMap((command) =>
@@ -30,7 +30,7 @@ export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
     'names: samsa ready -b VALUE has the default "the address configured by the properties file and the environment, or the project\'s background broker" instead of "the address configured by the properties file and the environment"',
     'names: samsa ready --bootstrap-server VALUE has the default "the address configured by the properties file and the environment, or the project\'s background broker" instead of "the address configured by the properties file and the environment"',
   ],
-  'Pass --max or --raw to samsa export': [
+  'Pass `--max` or `--raw` to `samsa export`.': [
     'names: samsa export -n VALUE has the default "all records" instead of "1000"',
     'names: samsa export --max VALUE has the default "all records" instead of "1000"',
     'names: samsa export --schema-registry VALUE has the default "the registry of the project\'s broker" instead of "none"',
