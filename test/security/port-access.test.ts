@@ -237,12 +237,12 @@ function saslConfig(users: Users) {
   }
 }
 
-fullTest("warns if a cluster's console has credentials but no password", async () => {
+fullTest("a cluster's console that has credentials gets a password", async () => {
   const { printed } = await startCommand([
     ...securedCluster(await clusterPort()),
     '--console-port=0',
   ])
-  await expect.poll(printed).toContain('The console has no password')
+  await expect.poll(printed).toMatch(/password +\S+ \(set SAMSA_TOKEN/)
 })
 
 function securedCluster(port: number): string[] {

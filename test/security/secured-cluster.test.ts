@@ -29,7 +29,7 @@ async function harness(nodes: number) {
 }
 
 fullTest(
-  'names the missing client setting, and the keys that a later --set drops',
+  'names the missing client setting, and keeps the other keys after a later --set',
   async () => {
     const { port, configure, start, outputOf } = await harness(1)
     const first = await start([...TLS, TRUST, 'ssl.client.auth=required', 'samsa.token=secret'])
@@ -56,8 +56,10 @@ fullTest(
     await first.stop()
     configure()
     const second = await start([TRUST])
-    expect(second.printed()).toMatch(/Warning: --set[^]* ssl.client.auth\n +samsa.token\n/)
-    expect(second.printed()).not.toMatch(/secret|ssl.truststore/)
+    expect(second.printed()).not.toMatch(/Warning|secret|ssl.truststore/)
+    expect(await outputOf('config samsa-cluster/node1.properties')).toContain(
+      'ssl.client.auth=required',
+    )
   },
   60_000,
 )
