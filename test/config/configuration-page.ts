@@ -62,8 +62,8 @@ KAFKA_NUM_PARTITIONS=3 samsa start
 samsa start server.properties
 \`\`\`
 
-Run \`samsa config\` to print the resulting values and the source of each one. If several sources set a key, the first
-one in this list wins:
+\`samsa config\` prints each value and its source, for the project's running broker or else for the next start. If
+several sources set a key, the first one in this list wins:
 
 1. The command line
 2. Environment variables
