@@ -56,6 +56,10 @@ export function listOfNames(names: readonly string[]): string {
   return names.slice(0, 20).map(excerpt).join(', ') + (names.length > 20 ? ', ...' : '')
 }
 
+export function columnsNotice(names: readonly string[]): string {
+  return `Columns: ${listOfNames(names)}`
+}
+
 /** Returns `wanted` if it is one of the names, or else the only name that differs just in case. */
 export function nameLike(wanted: string, names: readonly string[]): string | undefined {
   if (names.includes(wanted)) return wanted

@@ -12,9 +12,12 @@ export class ImportFormatError extends Error {
   readonly line: number | undefined
   /** The options with which the file could probably be read. */
   readonly fix: RecordForm | undefined
+  /** The options for the second reading of an ambiguous file. */
+  readonly otherFix: RecordForm | undefined
 
-  constructor(message: string, line?: number, fix?: RecordForm) {
+  constructor(message: string, line?: number, fix?: RecordForm, otherFix?: RecordForm) {
     super(message)
+    this.otherFix = otherFix
     this.fix = fix
     this.line = line
   }
@@ -46,12 +49,17 @@ export function withLineNumber<Result>(line: number, read: () => Result): Result
     return read()
   } catch (error) {
     if (!(error instanceof ImportFormatError)) throw error
-    throw formatErrorAt(line, error.message, error.fix)
+    throw formatErrorAt(line, error.message, error.fix, error.otherFix)
   }
 }
 
-export function formatErrorAt(line: number, why: string, fix?: RecordForm): ImportFormatError {
-  return new ImportFormatError(`Invalid record on line ${line}: ${why}.`, line, fix)
+export function formatErrorAt(
+  line: number,
+  why: string,
+  fix?: RecordForm,
+  otherFix?: RecordForm,
+): ImportFormatError {
+  return new ImportFormatError(`Invalid record on line ${line}: ${why}.`, line, fix, otherFix)
 }
 
 /** Removes the line number from a message, for callers that print it in front. */

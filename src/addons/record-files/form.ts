@@ -15,6 +15,8 @@ export const FORMATS = [
 export type Format = (typeof FORMATS)[number]
 
 export const TIMESTAMP_UNITS = ['s', 'ms', 'us', 'ns'] as const
+export const DATE_ORDERS = ['dmy', 'mdy'] as const
+export type DateOrder = (typeof DATE_ORDERS)[number]
 
 export interface RecordForm {
   readonly format?: Format
@@ -30,6 +32,8 @@ export interface RecordForm {
   readonly headerLine?: number
   readonly separator?: string
   readonly decimal?: '.' | ','
+  /** Whether the day or the month comes first in a date such as 1/2/2026. */
+  readonly dateOrder?: DateOrder
   readonly keySeparator?: string
   readonly encoding?: string
 }
@@ -50,6 +54,7 @@ const APPLIES_TO: Readonly<Record<FormOption, readonly Format[]>> = {
   headerLine: ['table'],
   separator: ['table'],
   decimal: ['table'],
+  dateOrder: WITH_FIELDS,
   keySeparator: ['lines'],
   encoding: FORMATS.filter((format) => format !== 'avro'),
 }
@@ -110,6 +115,8 @@ function parseOption(option: FormOption, text: string, fail: (expected: string) 
       return oneOf(FORMATS)
     case 'timestampUnit':
       return oneOf(TIMESTAMP_UNITS)
+    case 'dateOrder':
+      return oneOf(DATE_ORDERS)
     case 'decimal':
       return text === '.' || text === ',' ? text : fail("'.' or ','")
     case 'headerLine':

@@ -26,6 +26,8 @@ export interface TableOptions {
   readonly schemaTypes: ReadonlyMap<string, ColumnType> | undefined
   readonly maxCharacters: number
   readonly warn: Warn
+  /** Receives the names of the fields, before the first record. */
+  readonly onColumns?: (names: readonly string[]) => void
 }
 
 /**
@@ -35,6 +37,7 @@ export interface TableOptions {
 export function tableRows(head: TableHead, options: TableOptions): Parser {
   const { separator, titles } = head
   const entryOf = rowConverter(head, options)
+  options.onColumns?.(head.names.map((name, i) => name || `column${i + 1}`))
   const rows = new CsvRows(separator, head.line, options.maxCharacters)
   const joined = titles && new JoinedTables(titles, options.warn)
   let isFirst = true
