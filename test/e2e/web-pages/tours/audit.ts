@@ -16,9 +16,10 @@ export async function shows(place: Locator, pattern: RegExp): Promise<void> {
   assert.match(await poll(WAIT_MS, read, (text) => pattern.test(text)), pattern)
 }
 
-/** Checks that the current view is complete and readable, and fits the window. */
+/** Checks that the view is complete and readable, has no overlapping text, and fits the window. */
 export async function audit(page: Page): Promise<void> {
-  const defects = '[...audit.contentDefects(), ...audit.overflow(), ...audit.unreadableTexts()]'
+  const checks = ['contentDefects', 'overflow', 'overlappingTexts', 'unreadableTexts']
+  const defects = `[${checks.map((check) => `...audit.${check}()`).join()}]`
   // A view may need a frame to adapt, or be in a transition. A defect lasts.
   const found = await poll(
     WAIT_MS,

@@ -93,6 +93,79 @@
     return scrollWidth > clientWidth ? [`${scrollWidth} pixels wide in ${clientWidth}`] : []
   }
 
+  /** Finds texts that are printed over each other. A panel or dialog may cover other text. */
+  function overlappingTexts() {
+    const lines = visible('body *').flatMap(linesOf)
+    const found = lines.flatMap((line, index) =>
+      lines
+        .slice(index + 1)
+        .filter((other) => line.node !== other.node && overlap(line.box, other.box))
+        .filter((other) => !isOnCover(line.node, other.node) && !isOnCover(other.node, line.node))
+        .map((other) => `Overlap: "${line.node.data.trim()}" and "${other.node.data.trim()}"`),
+    )
+    return [...new Set(found)]
+  }
+
+  /** Returns the visible part of each line of the element's own text. */
+  function linesOf(element) {
+    const texts = [...element.childNodes].filter(
+      (node) => node.nodeType === Node.TEXT_NODE && node.data.trim(),
+    )
+    return texts.flatMap((node) => {
+      const range = new Range()
+      range.selectNodeContents(node)
+      return [...range.getClientRects()].map((box) => ({ node, box: clipped(box, element) }))
+    })
+  }
+
+  function clipped({ left, right, top, height }, element) {
+    // A line's box is taller than its characters, so only its middle half counts.
+    const box = { left, right, top: top + height / 4, bottom: top + (height * 3) / 4 }
+    for (let one = element; one !== document.body; one = one.parentElement) {
+      const { overflow, position, display } = getComputedStyle(one)
+      if (overflow !== 'visible' && !['inline', 'contents'].includes(display)) {
+        Object.assign(box, intersection(box, one.getBoundingClientRect()))
+      }
+      if (position === 'fixed') break
+    }
+    return box
+  }
+
+  function intersection(a, b) {
+    return {
+      left: Math.max(a.left, b.left),
+      right: Math.min(a.right, b.right),
+      top: Math.max(a.top, b.top),
+      bottom: Math.min(a.bottom, b.bottom),
+    }
+  }
+
+  function overlap(a, b) {
+    const { left, right, top, bottom } = intersection(a, b)
+    return right - left > 1 && bottom - top > 1
+  }
+
+  /** Checks if `node` is in a positioned, opaque element that does not contain `other`. */
+  function isOnCover(node, other) {
+    for (let one = node.parentElement; !one.contains(other); one = one.parentElement) {
+      const { position, backgroundColor: color } = getComputedStyle(one)
+      const isOpaque = paint(['white', color]) === paint(['black', color])
+      if (position !== 'static' && isOpaque) return true
+    }
+    return false
+  }
+
+  /** Returns a table's rows by column heading. Headings lose their sort arrows. */
+  function rowsOf(table) {
+    const cellsOf = (row) => [...row.querySelectorAll('th, td, [role=columnheader], [role=cell]')]
+    const [head, ...rows] = [...table.querySelectorAll('tr, [role=row]')].map(cellsOf)
+    const squeezed = (text) => text.replaceAll(/\s+/g, ' ').trim()
+    const headings = (head ?? []).map((cell) => squeezed(cell.textContent.replace(/[↑↓▲▼▴▾]/, '')))
+    return rows.map((cells) =>
+      Object.fromEntries(cells.map((cell, at) => [headings[at], squeezed(cell.innerText)])),
+    )
+  }
+
   function unreadableTexts() {
     const hasText = ({ childNodes }) =>
       [...childNodes].some((node) => node.nodeType === Node.TEXT_NODE && node.data.trim())
@@ -135,5 +208,13 @@
 
   const links = () => visible('a[href]').map((a) => new URL(a.getAttribute('href'), location).href)
 
-  globalThis.audit = { contentDefects, overflow, unreadableTexts, selectors, links }
+  globalThis.audit = {
+    contentDefects,
+    overflow,
+    overlappingTexts,
+    unreadableTexts,
+    rowsOf,
+    selectors,
+    links,
+  }
 })()

@@ -1,0 +1,22 @@
+// Makes a double click on a button act once. Ignoring clicks while a request runs is not enough:
+// a local server responds between the two clicks, and the second one then repeats the action, or
+// lands on whatever has replaced the button.
+
+/**
+ * Drops the later clicks of a series that began on a button, in the whole page. A button that
+ * people press in quick succession, such as "Next", opts out with the attribute `data-repeats`.
+ */
+export function ignoreDoubleClicks(): void {
+  let beganOnButton = false
+  const filter = (event: MouseEvent): void => {
+    // `detail` is the click's number in its series, and 0 if the keyboard caused the click.
+    if (event.detail === 1) {
+      beganOnButton = (event.target as Element).closest('button:not([data-repeats])') !== null
+    } else if (event.detail > 1 && beganOnButton) {
+      event.preventDefault()
+      event.stopImmediatePropagation()
+    }
+  }
+  addEventListener('mousedown', filter, { capture: true })
+  addEventListener('click', filter, { capture: true })
+}

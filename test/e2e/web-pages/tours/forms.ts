@@ -1,0 +1,70 @@
+// Uses a form as an impatient person, or a person on a bad network, would.
+import assert from 'node:assert/strict'
+import type { Locator, Page, Route } from 'playwright-core'
+
+/**
+ * Double-clicks a button. The second click comes after `between` has resolved, and lands on
+ * whatever is then in the button's place.
+ */
+export async function doubleClick(
+  button: Locator,
+  between: () => Promise<unknown> = () => nextFrame(button.page()),
+): Promise<void> {
+  await button.click()
+  await between()
+  await clickAgain(button.page())
+}
+
+/**
+ * Double-clicks a button, and checks that the page sends one request to `url`, not counting GET
+ * requests. The second click is tried both before and after the response.
+ */
+export async function submitsOnce(button: Locator, url: RegExp): Promise<void> {
+  const page = button.page()
+  const sent: Route[] = []
+  let onSent: (route: Route) => void
+  const first = new Promise<Route>((resolve) => (onSent = resolve))
+  const hold = async (route: Route) => {
+    if (route.request().method() === 'GET') return route.fallback()
+    if (sent.push(route) === 1) onSent(route)
+    else await route.fallback()
+  }
+  await page.route(url, hold)
+  await doubleClick(button, async () => {
+    const route = await first
+    await clickAgain(page)
+    await route.fallback()
+    await (await route.request().response())?.finished()
+    await nextFrame(page)
+  })
+  // Requests are reported in order, so a repeated one is counted before this one returns.
+  await page.evaluate('fetch(location.href).then((response) => response.text())')
+  await page.unroute(url, hold)
+  assert.equal(sent.length, 1, `A double click sent ${sent.length} requests to ${url}`)
+}
+
+/**
+ * Lets the server carry out the next request to `url` that is not a GET request, and then drops
+ * the response.
+ */
+export async function loseNextResponse(page: Page, url: RegExp): Promise<void> {
+  let isLost = false
+  await page.route(url, async (route) => {
+    if (isLost || route.request().method() === 'GET') return route.fallback()
+    isLost = true
+    await route.fetch()
+    // A tour accepts only this reason for a failed request.
+    await route.abort('aborted')
+  })
+}
+
+async function clickAgain(page: Page): Promise<void> {
+  await page.mouse.down({ clickCount: 2 })
+  await page.mouse.up({ clickCount: 2 })
+  await nextFrame(page)
+}
+
+/** Waits until the page has rendered the current state. */
+async function nextFrame(page: Page): Promise<void> {
+  await page.evaluate('new Promise((done) => requestAnimationFrame(() => setTimeout(done)))')
+}
