@@ -5,6 +5,7 @@ import { EARLIEST, LATEST, listOffsets } from '../../client/consume.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { RestError, type RestRequest, type ServedResponse } from '../../net/rest/exchange.ts'
 import type { Instances } from './instances.ts'
+import type { ParsingMemory } from './parsing-memory.ts'
 import type { Session } from './sessions.ts'
 
 export const V2_TYPE = 'application/vnd.kafka.v2+json'
@@ -18,6 +19,8 @@ export interface Call {
   /** A Kafka client with the caller's permissions. */
   readonly client: Client
   readonly instances: Instances
+  /** The proxy reserves memory for `request.body`, and a streaming route for its own records. */
+  readonly parsing: ParsingMemory
   /** The proxy's URL as the caller knows it. */
   readonly base: string
 }

@@ -9,6 +9,8 @@ import { reject } from './call.ts'
 const MAX_INT32 = 2 ** 31 - 1
 /** Older versions of Kafka's requests encode the length of a string in two bytes. */
 const MAX_STRING_BYTES = 32_767
+/** The limit of each array that the proxy reads item by item, such as `records`. */
+const MAX_ITEMS = 50_000
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
 /**
@@ -135,6 +137,8 @@ export class Fields {
     const value = this.json(name)
     if (value === null) return undefined
     if (!Array.isArray(value)) return this.wrong(name, 'expected an array')
+    if (value.length > MAX_ITEMS)
+      reject(413, `The array ${this.pathOf(name)} can contain at most ${MAX_ITEMS} items.`)
     const items = new Fields(new Map(value.map((item, i) => [`${i}`, item])), this.pathOf(name))
     return value.map((_, i) => read(items, `${i}`))
   }

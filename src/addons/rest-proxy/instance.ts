@@ -20,6 +20,13 @@ import { type Format, hasSchema, plainJson } from './payloads.ts'
 import { isRegistryUnavailable } from './schemas.ts'
 import type { Session } from './sessions.ts'
 
+interface InstanceParts {
+  readonly session: Session
+  readonly codecs: Codecs
+  readonly log: Logger
+  readonly onlyCommitted: boolean
+}
+
 export interface InstanceSettings {
   readonly group: string
   readonly format: Exclude<Format, 'STRING'>
@@ -81,6 +88,7 @@ export class Instance {
   /** The session of the latest request, because the user's password may have changed. */
   session: Session
   readonly #client: Client
+  readonly #onlyCommitted: boolean
   #subscription: Subscription = { kind: 'none' }
   #calls: Promise<unknown> = Promise.resolve()
   #pendingCalls = 0
@@ -104,10 +112,11 @@ export class Instance {
   constructor(
     name: string,
     settings: InstanceSettings,
-    { session, codecs, log }: { session: Session; codecs: Codecs; log: Logger },
+    { session, codecs, log, onlyCommitted }: InstanceParts,
   ) {
     const { group: groupId, reset, autoCommit, fetchMinBytes } = settings
     this.name = name
+    this.#onlyCommitted = onlyCommitted
     this.settings = settings
     this.session = session
     const client = (this.#client = session.newClient(name, () => this.session))
@@ -120,6 +129,7 @@ export class Instance {
       client,
       codecs,
       groupId,
+      onlyCommitted,
       fetchMinBytes,
       fetchMaxBytes: FETCH_BYTES,
       metadataMaxAgeMs: METADATA_MS,
@@ -266,7 +276,8 @@ export class Instance {
 
   async #offsetOf({ topic, partition, to }: SeekTarget): Promise<number | undefined> {
     if (typeof to === 'number') return to
-    return (await startingOffsets(this.#client, topic, [partition], { from: to })).get(partition)
+    const start = { from: to, committed: this.#onlyCommitted }
+    return (await startingOffsets(this.#client, topic, [partition], start)).get(partition)
   }
 
   /** Polls for records and returns them as the text of a JSON array. */

@@ -11,11 +11,15 @@ import type { Session } from './sessions.ts'
 export const MAX_INSTANCES = 500
 const INSTANCE_TIMEOUT_MS = 300_000
 
+export const ISOLATION_LEVELS = ['read_committed', 'read_uncommitted'] as const
+export type IsolationLevel = (typeof ISOLATION_LEVELS)[number]
+
 interface InstancesOptions {
   readonly clock: Clock
   readonly random: Random
   readonly log: Logger
   readonly instanceTimeoutMs?: number | undefined
+  readonly isolationLevel?: IsolationLevel | undefined
 }
 
 export class Instances {
@@ -43,7 +47,9 @@ export class Instances {
           'instances that are no longer needed.',
       )
     }
-    const parts = { session, codecs: this.#codecs, log: this.#options.log }
+    const { log, isolationLevel } = this.#options
+    const onlyCommitted = isolationLevel !== 'read_uncommitted'
+    const parts = { session, codecs: this.#codecs, log, onlyCommitted }
     this.#byKey.set(key, new Instance(name, settings, parts))
     return name
   }

@@ -7,9 +7,9 @@ import type { RestRequest, ServedResponse } from '../../net/rest/exchange.ts'
 import { router } from '../../net/rest/routes.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { reject, type Route, V2_TYPE } from './call.ts'
-import { Instances } from './instances.ts'
+import { Instances, type IsolationLevel } from './instances.ts'
 import { toV3Error, toRestError } from './errors.ts'
-import type { ProtobufJson } from './schemas.ts'
+import { ParsingMemory } from './parsing-memory.ts'
 import { type ProxyUser, Sessions } from './sessions.ts'
 import { CONSUMER_ROUTES } from './v2/consumers.ts'
 import { TOPIC_ROUTES as V2_TOPIC_ROUTES } from './v2/topics.ts'
@@ -29,8 +29,8 @@ export interface ProxyOptions {
   readonly instanceTimeoutMs?: number | undefined
   /** The base URL for links in responses (default: derived from the request's Host header). */
   readonly advertised?: string | undefined
-  /** How consumers receive Protobuf records. Default: `declared`. */
-  readonly protobufJson?: ProtobufJson | undefined
+  /** The value of consumer.isolation.level (default: read_committed). */
+  readonly isolationLevel?: IsolationLevel | undefined
 }
 
 /** How often to check for idle sessions and consumer instances. */
@@ -40,6 +40,7 @@ export class RestProxy {
   readonly #options: ProxyOptions
   readonly #sessions: Sessions
   readonly #instances: Instances
+  readonly #parsing = new ParsingMemory()
   readonly #route = router<Route>({
     ...V2_TOPIC_ROUTES,
     ...CONSUMER_ROUTES,
@@ -58,7 +59,7 @@ export class RestProxy {
 
   constructor(options: ProxyOptions) {
     this.#options = options
-    this.#sessions = new Sessions(options.clock, options.protobufJson)
+    this.#sessions = new Sessions(options.clock)
     this.#instances = new Instances(options)
     this.#sweep = this.#sweepLater()
   }
@@ -71,8 +72,11 @@ export class RestProxy {
     const base = this.#options.advertised ?? `${scheme}://${request.headers.host ?? 'localhost'}`
     const session = this.#sessions.of(request.user)
     const release = session.hold()
+    let releaseBody: (() => void) | undefined
     try {
-      const call = { request, session, client: session.client, instances: this.#instances, base }
+      releaseBody = this.#parsing.reserve(request.body)
+      const shared = { instances: this.#instances, parsing: this.#parsing }
+      const call = { request, session, client: session.client, ...shared, base }
       const response = await target(call, ...values)
       const isPlain = isV3 || request.headers.accept === 'application/json'
       return { type: isPlain ? 'application/json' : V2_TYPE, ...response }
@@ -81,6 +85,7 @@ export class RestProxy {
       if (restError === undefined) throw error
       throw isV3 ? toV3Error(restError) : restError
     } finally {
+      releaseBody?.()
       release()
     }
   }

@@ -22,12 +22,6 @@ import { NOT_AUTHORIZED } from './errors.ts'
 export const STRATEGIES = ['TOPIC_NAME', 'RECORD_NAME', 'TOPIC_RECORD_NAME'] as const
 
 /**
- * The JSON style of Protobuf records. `declared` gives `{"first_name":"t","n":5}`. `standard` gives
- * `{"firstName":"t","n":"5"}`, as Confluent's proxy does.
- */
-export type ProtobufJson = 'declared' | 'standard'
-
-/**
  * Selects the schema for a key or value. Without `id`, `version` or `given`, it selects the latest
  * version of the subject.
  */
@@ -74,15 +68,9 @@ export class Schemas {
   readonly #options: Omit<RegistryOptions, 'clock'> | undefined
   /** The cached schemas by selector digest, oldest first. */
   readonly #choices = new Map<string, { until: number; chosen: ChosenSchema }>()
-  readonly #protobufJson: ProtobufJson
   #records: SchemaRecords | undefined
 
-  constructor(
-    clock: Clock,
-    options: Omit<RegistryOptions, 'clock'> | undefined,
-    protobufJson: ProtobufJson,
-  ) {
-    this.#protobufJson = protobufJson
+  constructor(clock: Clock, options: Omit<RegistryOptions, 'clock'> | undefined) {
     this.#clock = clock
     this.#options = options
   }
@@ -142,10 +130,9 @@ export class Schemas {
     if (this.#records !== undefined) return this.#records
     const options = { ...this.requireRegistry(), clock: this.#clock }
     const { RegistryClient, SchemaRecords: Records } = await loadFormats()
-    const protobuf = { isStandard: this.#protobufJson === 'standard' }
     return (this.#records ??= new Records(new RegistryClient(options), {
       isStandard: true,
-      protobuf,
+      protobuf: { isStandard: true },
     }))
   }
 

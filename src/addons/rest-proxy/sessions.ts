@@ -5,7 +5,7 @@ import { Client, type ClientOptions } from '../../client/client.ts'
 import type { Network } from '../../net/network.ts'
 import type { RegistryOptions } from '../registry/serde/registry-client.ts'
 import { reject } from './call.ts'
-import { type ProtobufJson, Schemas } from './schemas.ts'
+import { Schemas } from './schemas.ts'
 import { Budget, Sender } from './sender.ts'
 
 /** The connection settings for the cluster and the registry, with one user's credentials. */
@@ -39,14 +39,14 @@ export class Session {
   #holds = 0
   #usedAt = 0
 
-  constructor(user: ProxyUser, clock: Clock, budget: Budget, protobufJson: ProtobufJson) {
+  constructor(user: ProxyUser, clock: Clock, budget: Budget) {
     const { kafka, registry } = user.access()
     this.user = user.name
     this.#kafka = kafka
     this.budget = budget
     this.client = new Client({ ...kafka, clock, clientId: CLIENT_ID })
     this.sender = new Sender(this.client, budget)
-    this.schemas = new Schemas(clock, registry, protobufJson)
+    this.schemas = new Schemas(clock, registry)
   }
 
   /**
@@ -92,13 +92,11 @@ export class Session {
 
 export class Sessions {
   readonly #clock: Clock
-  readonly #protobufJson: ProtobufJson
   readonly #budget = new Budget()
   /** The sessions by user key, least recently used first. */
   readonly #byKey = new Map<string, Session>()
 
-  constructor(clock: Clock, protobufJson: ProtobufJson = 'declared') {
-    this.#protobufJson = protobufJson
+  constructor(clock: Clock) {
     this.#clock = clock
   }
 
@@ -119,7 +117,7 @@ export class Sessions {
           ),
       )
     }
-    session ??= new Session(user, this.#clock, this.#budget, this.#protobufJson)
+    session ??= new Session(user, this.#clock, this.#budget)
     this.#byKey.set(user.key, session)
     return session
   }

@@ -30,6 +30,10 @@ export const FORMAT_OPTIONS = {
   'header-line': text('N', 'table: Read the header row from line N (default: detected)'),
   separator: text('CHAR', 'table: Split the columns at CHAR, or at tab (default: detected)'),
   decimal: text('CHAR', 'table: Read numbers with this decimal separator, a period or a comma'),
+  'date-order': text(
+    'ORDER',
+    'values, table, avro: Read dates such as 1/2/2026 as dmy or mdy (default: detected)',
+  ),
   encoding: text(
     'NAME',
     'With --format, decode the input, as in windows-1252 (default: UTF-8, or by its byte order mark)',

@@ -1,7 +1,7 @@
 // Reads the settings of `samsa rest-proxy`, which uses the keys of Confluent REST Proxy and its
 // KAFKA_REST_* environment variables.
 import { usageFailure } from '../../../base/start-failure.ts'
-import type { ProtobufJson } from '../../addons/rest-proxy/schemas.ts'
+import { ISOLATION_LEVELS, type IsolationLevel } from '../../addons/rest-proxy/instances.ts'
 import type { CommandContext } from '../shared/context.ts'
 import {
   keysOf,
@@ -20,7 +20,7 @@ export interface ProxySettings extends ServerSettings {
   readonly registryTls: ReadonlyMap<string, string>
   readonly advertised: string | undefined
   readonly instanceTimeoutMs: number | undefined
-  readonly protobufJson: ProtobufJson | undefined
+  readonly isolationLevel: IsolationLevel | undefined
 }
 
 const DEFAULT_PORT = 8082
@@ -58,6 +58,7 @@ export function proxySettings(
   const user = /^([^:]*):(.*)$/s.exec(take(...spellings('basic.auth.user.info')) ?? '')
   const own = user === null ? undefined : { username: user[1]!, password: user[2]! }
   const method = choice(['NONE', 'BASIC'], 'authentication.method')
+  choice(['standard'], 'protobuf.json')
   return {
     servers: words.servers ?? servers,
     client: section(CLIENT_SECURITY_KEY),
@@ -70,7 +71,7 @@ export function proxySettings(
     registryTls: section(/^schema\.registry\.(ssl\..*)$/),
     advertised,
     instanceTimeoutMs: timeout === undefined ? undefined : Number(timeout),
-    protobufJson: choice(['declared', 'standard'], 'protobuf.json'),
+    isolationLevel: choice(ISOLATION_LEVELS, 'consumer.isolation.level'),
     idle: keys.left().filter((name) => !NO_SETTING.test(name)),
   }
 }

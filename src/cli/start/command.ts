@@ -143,9 +143,8 @@ export const startDeclaration = {
       type: 'string',
       value: 'FORM',
       doc:
-        "Set how the REST proxy converts Protobuf records to JSON. 'declared' keeps the " +
-        "field names of the schema. 'standard' uses camelCase names and writes 64-bit " +
-        'integers as strings, like Confluent REST Proxy (default: declared)',
+        'Return Protobuf records from the REST proxy in the standard JSON form, with camelCase ' +
+        'names and 64-bit integers as strings. FORM must be standard (default: standard)',
     },
     'control-port': {
       type: 'string',

@@ -153,13 +153,14 @@ async function takeProxy(
 ): Promise<ProxyEndpoint | undefined> {
   if (port === undefined && protobufJson !== undefined)
     throw usageFailure('--rest-protobuf-json requires --rest-port.')
+  if (protobufJson !== undefined && protobufJson !== 'standard') {
+    throw usageFailure(
+      `Invalid value '${protobufJson}' for --rest-protobuf-json: expected standard.`,
+    )
+  }
   if (port === undefined || own === undefined) return undefined
   const number = portNumber('--rest-port', port)
-  return (await import('./rest-proxy.ts')).takeProxyPort(
-    { ...environment, own },
-    number,
-    protobufJson,
-  )
+  return (await import('./rest-proxy.ts')).takeProxyPort({ ...environment, own }, number)
 }
 
 async function takeMqtt(

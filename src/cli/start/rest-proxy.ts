@@ -53,13 +53,7 @@ const OPTION = '--rest-port'
 export async function takeProxyPort(
   environment: AddOnEnvironment,
   number: number,
-  protobufJson = 'declared',
 ): Promise<ProxyEndpoint> {
-  if (protobufJson !== 'declared' && protobufJson !== 'standard') {
-    throw usageFailure(
-      `Invalid value '${protobufJson}' for --rest-protobuf-json: expected declared or standard.`,
-    )
-  }
   const { context, config, log, own } = environment
   const { clock, random } = context
   const listener = guardingListener(config)
@@ -94,7 +88,7 @@ export async function takeProxyPort(
     serve(forClients, registry) {
       own.parts()!.certificates?.watch(listener.name, (tls) => port.listening.renew?.(tls))
       running = { ...environment, network, listener, forClients, registry }
-      const started = (proxy = new RestProxy({ clock, random, log, protobufJson }))
+      const started = (proxy = new RestProxy({ clock, random, log }))
       port.serve((request) => started.serve(request, scheme))
     },
     async stop() {

@@ -27,7 +27,7 @@ export const base64 = (text: string) => Buffer.from(text).toString('base64')
 export async function proxied({
   set = [] as string[],
   hasRegistry = true,
-  protobufJson = undefined as 'standard' | undefined,
+  isolationLevel = undefined as 'read_uncommitted' | undefined,
   running = undefined as BrokerHarness | undefined,
 } = {}) {
   await loadFormats()
@@ -67,7 +67,7 @@ export async function proxied({
     log,
     random: seededRandom(1),
     instanceTimeoutMs: 20_000,
-    protobufJson,
+    isolationLevel,
   })
   const port = await openProxyPort({ ...seams, address: PROXY, guard: { identify } })
   port.serve((request) => proxy.serve(request, 'http'))

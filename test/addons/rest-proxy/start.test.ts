@@ -147,12 +147,12 @@ test('the registry URL may omit http://, as in the other commands', () => {
   expect(() => urlOf('ftp://localhost:8081')).toThrow('expected a URL such as')
 })
 
-test('both commands can configure the JSON form of Protobuf', async () => {
+test('both commands accept only the standard JSON form of Protobuf', async () => {
   const context = fakeContext()
   const words = { file: undefined, servers: undefined, port: undefined, registry: undefined }
   const settings = (value) => proxySettings(context, { ...words, set: [`protobuf.json=${value}`] })
-  expect(settings('standard')).toMatchObject({ protobufJson: 'standard', idle: [] })
-  expect(() => settings('camel')).toThrow('declared, standard')
+  expect(settings('standard')).toMatchObject({ idle: [] })
+  expect(() => settings('declared')).toThrow('expected one of standard')
   const around = { context, config: loadConfig({ set: SET }), log: silentLogger }
   const unused = {
     route: [],
@@ -163,6 +163,15 @@ test('both commands can configure the JSON form of Protobuf', async () => {
   }
   const take = (port, form) =>
     OtherPorts.take(around, { ...unused, 'rest-port': port, 'rest-protobuf-json': form })
-  await expect(take('0', 'camel')).rejects.toThrow('expected declared or standard')
+  await expect(take('0', 'declared')).rejects.toThrow('expected standard')
   await expect(take(undefined, 'standard')).rejects.toThrow('requires --rest-port')
+})
+
+test('reads consumer.isolation.level', () => {
+  const words = { file: undefined, servers: undefined, port: undefined, registry: undefined }
+  const set = ['consumer.isolation.level=read_uncommitted']
+  expect(proxySettings(fakeContext(), { ...words, set })).toMatchObject({
+    isolationLevel: 'read_uncommitted',
+    idle: [],
+  })
 })

@@ -1,7 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { requesterOf } from '../registry/harness.ts'
-import { committedOffsets, describeGroup } from '../../../src/client/index.ts'
+import {
+  committedOffsets,
+  describeGroup,
+  TransactionalProducer,
+} from '../../../src/client/index.ts'
 import { MAX_PENDING_CALLS } from '../../../src/addons/rest-proxy/instance.ts'
 import { MAX_INSTANCES } from '../../../src/addons/rest-proxy/instances.ts'
 import type { Socket } from '../../../src/net/network.ts'
@@ -438,16 +442,74 @@ test('a consumer that closes its connection while it waits loses no records', as
   expect(await sendRequest(`GET ${url}/records?timeout=10000`)).toMatchObject([{ value: 2 }])
 })
 
-test.each([
-  [undefined, { first_name: 't', n: 5 }],
-  ['standard', { firstName: 't', n: '5' }],
-] as const)('Protobuf records are returned in the JSON form %s', async (protobufJson, expected) => {
-  const { instance, sendRequest } = await proxied({ protobufJson })
-  const schema = 'syntax = "proto3"; message A { string first_name = 1; int64 n = 2; }'
-  const body = { value_schema: schema, records: [{ value: expected }] }
-  await sendRequest('POST /topics/t', body, { 'content-type': typeOf('protobuf') })
+test("returns Protobuf records in Confluent's JSON form, which can be produced again", async () => {
+  const { instance, sendRequest, stored } = await proxied()
+  const schema = `syntax = "proto3"; import "google/protobuf/timestamp.proto";
+    message A {
+      string first_name = 1; int64 n = 2; repeated uint64 big_ids = 3; map<int64, sint64> by_id = 4;
+      bytes raw = 5; Kind kind = 6; google.protobuf.Timestamp made_at = 7; int32 unset = 8;
+      string other = 9 [json_name = "alias"]; optional int32 absent = 10; double ratio = 11;
+      enum Kind { NONE = 0; SOME = 1; }
+    }`
+  const same = { raw: 'AQI=', kind: 'SOME', ratio: 'NaN' }
+  const time = '2030-01-31T12:00:00Z'
+  const produce = (value) =>
+    sendRequest(
+      'POST /topics/t',
+      { value_schema: schema, records: [{ value }] },
+      { 'content-type': typeOf('protobuf') },
+    )
+  const ids = ['18446744073709551615']
+  await produce({
+    ...same,
+    first_name: 't',
+    n: 5,
+    big_ids: ids,
+    by_id: { 1: -2 },
+    made_at: time,
+    other: 'o',
+  })
   const url = await instance({ format: 'protobuf' }, 't')
-  expect((await sendRequest(`GET ${url}/records?timeout=10000`))[0].value).toEqual(expected)
+  const [{ value }] = await sendRequest(`GET ${url}/records?timeout=10000`)
+  expect(value).toEqual({
+    ...same,
+    firstName: 't',
+    n: '5',
+    bigIds: ids,
+    byId: { 1: '-2' },
+    madeAt: time,
+    unset: 0,
+    alias: 'o',
+  })
+  await produce(value)
+  const [first, second] = await stored('t')
+  expect(second.value).toEqual(first.value)
+})
+
+test.each([
+  [undefined, ['commit']],
+  ['read_uncommitted', ['abort', 'commit']],
+] as const)('with the isolation level %s, reads %j', async (isolationLevel, expected) => {
+  const { instance, sendRequest, client, play, send } = await proxied({ isolationLevel })
+  await send('t', 0, 'first')
+  const producer = await play(TransactionalProducer.open({ client, transactionalId: 'x' }))
+  for (const end of ['abort', 'commit'] as const) {
+    const record = {
+      key: null,
+      value: Buffer.from(`"${end}"`),
+      partition: 0,
+      timestamp: client.clock.now(),
+    }
+    await play(new Promise((resolve) => producer.send('t', record, resolve)))
+    await play(producer[end]())
+  }
+  const url = await instance({}, 't')
+  const values: string[] = []
+  while (!values.includes('commit')) {
+    const records = await sendRequest(`GET ${url}/records?timeout=10000`)
+    values.push(...records.map(({ value }) => value))
+  }
+  expect(values).toEqual(['first', ...expected])
 })
 
 test("decodes with the schema that the ID has in the context of the topic's subject", async () => {

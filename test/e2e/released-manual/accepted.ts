@@ -35,6 +35,9 @@ export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
     'names: samsa export --max VALUE has the default "all records" instead of "1000"',
     'names: samsa export --schema-registry VALUE has the default "the registry of the project\'s broker" instead of "none"',
   ],
+  'Read camelCase names from the REST proxy.': [
+    'names: samsa start --rest-protobuf-json VALUE has the default "standard" instead of "declared"',
+  ],
   'Save files as UTF-8': [
     'names: samsa produce --encoding VALUE has the default "UTF-8, or by its byte order mark" instead of "UTF-8 or UTF-16"',
   ],

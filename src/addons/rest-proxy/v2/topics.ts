@@ -10,7 +10,6 @@ import { KAFKA_FAILED, NOT_AUTHORIZED, KAFKA_RETRIABLE } from '../errors.ts'
 import type { Sent } from '../sender.ts'
 import { formatsIn, mediaTypeOf, V2_FORMATS, type V2Format } from './media-types.ts'
 
-const MAX_RECORDS = 50_000
 const RECORDS_PER_TICK = 500
 const NO_TOPIC = 40401
 const NO_PARTITION = 40402
@@ -70,8 +69,6 @@ async function produce(call: Call, topic: string, id?: string): Promise<ServedRe
   body.only('records', 'key_schema', 'key_schema_id', 'value_schema', 'value_schema_id')
   const given = body.requireObjects('records')
   if (given.length === 0) reject(422, 'The records array must not be empty.')
-  if (given.length > MAX_RECORDS)
-    reject(413, `A request can contain at most ${MAX_RECORDS} records.`)
   await session.sender.prepare(topic, NO_TOPIC)
   if (id !== undefined && !/^\d{1,9}$/.test(id))
     reject(NO_PARTITION, `Invalid partition '${id}': expected a partition number.`)

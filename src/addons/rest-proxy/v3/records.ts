@@ -22,6 +22,8 @@ const SCHEMA_FIELDS = ['subject', 'subject_name_strategy', 'schema_id', 'schema_
 
 /** The result for one record: its partition, offset and serialization details, or an error. */
 type RecordResult = object | RestError
+/** A record that has been passed to the producer. */
+type Queued = { readonly response: Promise<RecordResult> }
 
 export function isRecordStream({ method, url = '' }: IncomingMessage): boolean {
   return (
@@ -65,8 +67,8 @@ async function* produceStream(
   try {
     for await (const chunk of request.chunks ?? [request.body]) {
       const objects = splitter.take(chunk)
-      const reads = objects.map((bytes) => () => Fields.of(bytes).only(...RECORD_FIELDS))
-      if (reads.length > 0) yield (await produceAll(call, topic, reads)).map(lineOf).join('')
+      const sends = objects.map((bytes) => () => sendStreamed(call, topic, bytes))
+      if (sends.length > 0) yield (await produceAll(call, topic, sends)).map(lineOf).join('')
       if (splitter.isLost)
         reject(
           400,
@@ -89,6 +91,15 @@ async function* produceStream(
   }
 }
 
+async function sendStreamed(call: ClusterCall, topic: string, bytes: Buffer): Promise<Queued> {
+  const release = call.parsing.reserve(bytes)
+  try {
+    return await sendRecord(call, topic, Fields.of(bytes).only(...RECORD_FIELDS))
+  } finally {
+    release()
+  }
+}
+
 function lineOf(response: RecordResult): string {
   const shown =
     response instanceof RestError ? failureOf(response) : { error_code: 200, ...response }
@@ -107,10 +118,12 @@ async function batch(call: ClusterCall, topic: string): Promise<ServedResponse> 
   }
   if (new Set(ids).size < ids.length)
     reject(422, 'Two entries in the batch have the same id. Each id must be unique.')
-  const reads = entries.map((entry) => () => entry.only('id', ...RECORD_FIELDS))
+  const sends = entries.map(
+    (entry) => () => sendRecord(call, topic, entry.only('id', ...RECORD_FIELDS)),
+  )
   const successes: object[] = []
   const failures: object[] = []
-  for (const [i, response] of (await produceAll(call, topic, reads)).entries()) {
+  for (const [i, response] of (await produceAll(call, topic, sends)).entries()) {
     if (response instanceof RestError) failures.push({ id: ids[i], ...failureOf(response) })
     else successes.push({ id: ids[i], ...response })
   }
@@ -121,14 +134,14 @@ async function batch(call: ClusterCall, topic: string): Promise<ServedResponse> 
 async function produceAll(
   call: ClusterCall,
   topic: string,
-  reads: readonly (() => Fields)[],
+  sends: readonly (() => Promise<Queued>)[],
 ): Promise<RecordResult[]> {
   const restError = await call.session.sender.prepare(topic, 40403).catch(toRecordError)
-  if (restError instanceof RestError) return reads.map(() => restError)
+  if (restError instanceof RestError) return sends.map(() => restError)
   const responses: Promise<RecordResult>[] = []
-  for (const read of reads) {
+  for (const send of sends) {
     try {
-      responses.push((await sendRecord(call, topic, read())).response)
+      responses.push((await send()).response)
     } catch (error) {
       responses.push(Promise.resolve(toRecordError(error)))
     }
@@ -143,11 +156,7 @@ function toRecordError(error: unknown): RestError {
   return restError
 }
 
-async function sendRecord(
-  call: ClusterCall,
-  topic: string,
-  fields: Fields,
-): Promise<{ response: Promise<RecordResult> }> {
+async function sendRecord(call: ClusterCall, topic: string, fields: Fields): Promise<Queued> {
   const partition = fields.integer('partition_id', -(2 ** 31)) ?? null
   if (partition !== null && partition < 0)
     reject(40402, `The partition ${partition} does not exist.`)
