@@ -2,6 +2,7 @@
 import { shortened } from '../../../base/printable.ts'
 import type { Content, RecordDraft } from './content.ts'
 import { ImportFormatError, withLineNumber } from './fields.ts'
+import type { RecordTime } from './record-time.ts'
 
 /** A key or value. `json` is JSON text, which a schema can encode. */
 export type Part = Content | { readonly json: string }
@@ -13,8 +14,8 @@ export interface Entry {
   readonly value: Part
   readonly headers?: RecordDraft['headers']
   readonly partition?: number | null
-  /** The timestamp as it is written. */
-  readonly timestamp?: string | undefined
+  /** The timestamp as it is written, unless the parser has read it. */
+  readonly timestamp?: string | RecordTime | undefined
 }
 
 /**
@@ -31,6 +32,11 @@ export type Warn = (message: string, line: number) => void
 
 /** A message can quote the file, so a file could cause a different one on each line. */
 const MAX_WARNINGS = 100
+const TOTAL_WORDS =
+  '(grand )?total(s|e|es| g[e\u00E9]n[e\u00E9]ral)?|sum(me|a|ma)?|' +
+  'gesamt(summe|ergebnis)?|insgesamt|totaal|somme|razem'
+const TOTAL_LABEL = new RegExp(String.raw`^\s*(${TOTAL_WORDS}) ?:?\s*$`, 'i')
+const NULL_MARKER = /^(#?N\/?A|<NA>|NULL|None|Na[NT]|\\N|\?)$/i
 
 /** Returns the result of `read`, or its format error with the line number. */
 export function orError<Item>(line: number, read: () => Item): Item | ImportFormatError {
@@ -44,7 +50,12 @@ export function orError<Item>(line: number, read: () => Item): Item | ImportForm
 
 /** Whether a cell is the label of a spreadsheet's row of sums. */
 export function isTotalLabel(text: string): boolean {
-  return /^\s*(grand )?(totals?|sum):?\s*$/i.test(text)
+  return TOTAL_LABEL.test(text)
+}
+
+/** Whether a trimmed cell is what R, pandas, a database or a spreadsheet writes for no value. */
+export function isNullMarker(text: string): boolean {
+  return NULL_MARKER.test(text)
 }
 
 /** Quotes the start of a text for an error message. */

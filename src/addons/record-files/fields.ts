@@ -134,7 +134,7 @@ export function partitionIn(value: unknown): number | null {
   throw new ImportFormatError(`the partition is ${text}, but must be a non-negative integer`)
 }
 
-const TIME_OF_DAY = String.raw`(?:[T,\s]+(\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)\s*(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?)?$`
+const TIME_OF_DAY = String.raw`(?:[T,:\s]+(\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)\s*(?:([AP])M\s*)?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?)?$`
 const YEAR_FIRST = new RegExp(String.raw`^(\d{4})[-/.](\d\d?)[-/.](\d\d?)${TIME_OF_DAY}`, 'i')
 const DAY_FIRST = new RegExp(String.raw`^(\d\d?)\.(\d\d?)\.(\d{4})${TIME_OF_DAY}`, 'i')
 
@@ -165,21 +165,31 @@ export function negativeTimeMessage(time: string): string {
  * forms such as 01/02/2026, whose order of day and month is ambiguous.
  */
 export function isoDateIn(text: string): string | undefined {
-  const [, day, month, year, ...clock] = DAY_FIRST.exec(withMonthNumber(text)) ?? []
-  const parts = day === undefined ? YEAR_FIRST.exec(text)?.slice(1) : [year, month, day, ...clock]
+  const parts = YEAR_FIRST.exec(text)?.slice(1) ?? dayFirstParts(text)
   if (parts === undefined) return undefined
-  const [y, m, d, hours = '0', rest = ':00', zone = ''] = parts
+  const [y, m, d, written = '0', rest = ':00', half, zone = ''] = parts
+  if (half !== undefined && Number(written) > 12) return undefined
+  const hours =
+    half === undefined ? written : `${(Number(written) % 12) + (/p/i.test(half) ? 12 : 0)}`
   const date = `${y}-${m!.padStart(2, '0')}-${d!.padStart(2, '0')}`
   const offset = /^[zug]/i.test(zone) ? 'Z' : zone.length === 3 ? `${zone}:00` : zone
   return `${date}T${hours.padStart(2, '0')}${rest.replace(',', '.')}${offset}`
 }
 
+function dayFirstParts(text: string): (string | undefined)[] | undefined {
+  const [, day, month, year, ...clock] = DAY_FIRST.exec(withMonthNumber(text)) ?? []
+  return day === undefined ? undefined : [year, month, day, ...clock]
+}
+
 const MONTHS = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ')
-const NAMED_MONTH = /^(?:[a-z]{3,9}, )?(\d\d?[ -][a-z]{3,9}|[a-z]{3,9} \d\d?),?[ -](?=\d{4})/i
+const NAMED_MONTH =
+  /^(?:[a-z]{3,9},? )?(\d\d?[ /-][a-z]{3,9}|[a-z]{3,9}\.? +\d\d?),?[ /-](?=\d{4})/i
+/** The form of C's ctime and of `date`, whose year follows the time. */
+const YEAR_AFTER_TIME = /^([a-z]{3} [a-z]{3} +\d\d?) (\d\d:.+) (\d{4})$/i
 
 /** Rewrites "Tue, 5 Mar 2024" and "March 5, 2024" as 5.3.2024. */
 function withMonthNumber(text: string): string {
-  return text.replace(NAMED_MONTH, (whole, date: string) => {
+  return text.replace(YEAR_AFTER_TIME, '$1 $3 $2').replace(NAMED_MONTH, (whole, date: string) => {
     const month = MONTHS.indexOf(/[a-z]{3}/.exec(date.toLowerCase())![0]) + 1
     return month === 0 ? whole : `${date.replaceAll(/\D/g, '')}.${month}.`
   })

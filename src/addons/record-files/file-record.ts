@@ -3,9 +3,8 @@ import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { isRecordJsonError, type ParsedField, parseRecordJson } from '../../client/record-json.ts'
 import { type Entry, orError, type Part } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
-import type { RecordForm } from './form.ts'
 import { withStandardMember } from './loose-members.ts'
-import { fieldTimeIn, type RecordTime, recordTimeIn } from './record-time.ts'
+import { type RecordTime, recordTimeIn } from './record-time.ts'
 
 export interface FileRecord extends RecordTime {
   /** The line on which the record starts. In an Avro file, the number of the record. */
@@ -42,11 +41,13 @@ export function recordOfJson(
   }
 }
 
-export function recordOfEntry(entry: Entry, form: RecordForm): FileRecord | ImportFormatError {
+export function recordOfEntry(
+  entry: Entry,
+  timeIn: (written: string | undefined) => RecordTime = recordTimeIn,
+): FileRecord | ImportFormatError {
   const { line, timestamp: written } = entry
   return orError(line, () => {
-    const { timestamp, isRelative } =
-      form.timestampField === undefined ? recordTimeIn(written) : fieldTimeIn(written, form)
+    const { timestamp, isRelative } = typeof written === 'object' ? written : timeIn(written)
     return {
       line,
       isText: true,

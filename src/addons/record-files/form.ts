@@ -15,6 +15,7 @@ export const FORMATS = [
 export type Format = (typeof FORMATS)[number]
 
 export const TIMESTAMP_UNITS = ['s', 'ms', 'us', 'ns'] as const
+export type TimestampUnit = (typeof TIMESTAMP_UNITS)[number]
 export const DATE_ORDERS = ['dmy', 'mdy'] as const
 export type DateOrder = (typeof DATE_ORDERS)[number]
 
@@ -23,12 +24,13 @@ export interface RecordForm {
   /** The field or column that is copied to the key. */
   readonly keyField?: string
   readonly timestampField?: string
-  readonly timestampUnit?: (typeof TIMESTAMP_UNITS)[number]
+  readonly timestampUnit?: TimestampUnit
   /** The columns of a table that are numbers. */
   readonly numbers?: readonly string[]
   readonly booleans?: readonly string[]
   /** The column names. Without `headerLine`, the table then has no header row. */
   readonly columns?: readonly string[]
+  /** 0 means that the table has no header row. */
   readonly headerLine?: number
   readonly separator?: string
   readonly decimal?: '.' | ','
@@ -88,8 +90,10 @@ export function parseForm(
       reject(option, `This option requires the format ${names}.`)
     }
   }
-  if (form.timestampUnit !== undefined && form.timestampField === undefined) {
-    reject('timestampUnit', 'This option requires a timestamp field.')
+  // In a table, these also apply to the time fields of a schema.
+  for (const option of ['timestampUnit', 'dateOrder'] as const) {
+    if (form[option] !== undefined && form.timestampField === undefined && form.format !== 'table')
+      reject(option, 'This option requires a timestamp field.')
   }
   const both = form.booleans?.find((name) => form.numbers?.includes(name))
   if (both !== undefined) reject('booleans', `The column ${both} is also listed as a number.`)
@@ -120,7 +124,7 @@ function parseOption(option: FormOption, text: string, fail: (expected: string) 
     case 'decimal':
       return text === '.' || text === ',' ? text : fail("'.' or ','")
     case 'headerLine':
-      return /^[1-9]\d{0,2}$/.test(text) ? Number(text) : fail('a line number from 1 to 999')
+      return /^\d{1,4}$/.test(text) ? Number(text) : fail('a line number up to 9999, or 0 for none')
     case 'separator':
       if (separatorIn(text) === '\t') return '\t'
       return /^[^"\r\n]$/.test(text) ? text : fail('one character, or tab')

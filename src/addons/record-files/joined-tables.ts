@@ -10,11 +10,16 @@ export class JoinedTables {
   readonly #names: readonly string[]
   readonly #known: ReadonlySet<string>
   readonly #warn: Warn
+  readonly #headerLine: number | 'declared' | undefined
   /** The position of each column in the current file, if that file has a different header row. */
   #order: readonly number[] | undefined
 
-  /** `titles` are the cells of the first header row. */
-  constructor(titles: readonly string[], warn: Warn) {
+  /**
+   * `titles` are the cells of the first header row. `headerLine` is its line, if the user can declare
+   * it. After that, a row that only resembles a header is a record.
+   */
+  constructor(titles: readonly string[], warn: Warn, headerLine?: number | 'declared') {
+    this.#headerLine = headerLine
     this.#titles = titles
     this.#names = namesOf(titles)
     this.#known = new Set(this.#names.filter((name) => name !== ''))
@@ -41,7 +46,7 @@ export class JoinedTables {
     const isRepeated = this.#titles.every((title, i) => title === cells[i]?.text.trim())
     // In a single column, a value can equal the title.
     if (this.#titles.length === 1 && !startsFile) {
-      if (isRepeated) this.#warn(POSSIBLE_HEADER_WARNING, line)
+      if (isRepeated) this.#doubt(line)
       return false
     }
     if (isRepeated) this.#order = undefined
@@ -73,15 +78,26 @@ export class JoinedTables {
         line,
       )
     }
-    if (startsFile || shared >= Math.max(2, names.length / 2))
-      this.#warn(POSSIBLE_HEADER_WARNING, line)
+    const hasNumber = names.some((name) => /^-?\d/.test(name) && !this.#known.has(name))
+    if (!hasNumber && (startsFile || shared >= Math.max(2, names.length / 2))) this.#doubt(line)
     return false
+  }
+
+  #doubt(line: number): void {
+    const headerLine = this.#headerLine
+    if (headerLine === 'declared')
+      return this.#warn(`${POSSIBLE_HEADER} It is read as a record.`, line)
+    const fix = headerLine === undefined ? undefined : { headerLine }
+    const advice = fix === undefined ? 'write the records as JSON' : 'set the header line'
+    throw new ImportFormatError(
+      `${POSSIBLE_HEADER} If it is, load the files separately. If it is a record, ${advice}.`,
+      line,
+      fix,
+    )
   }
 }
 
-const POSSIBLE_HEADER_WARNING =
-  'This row may be the header row of an appended file, but is read as a record. If it is a ' +
-  'header, load the files separately.'
+const POSSIBLE_HEADER = 'This row may be the header row of an appended file.'
 
 function namesOf(titles: readonly string[]): string[] {
   const width = titles.findLastIndex((title) => title !== '') + 1

@@ -5,7 +5,7 @@ import { type CsvHead, csvRecords } from './csv.ts'
 import { downloadEntry, extraFieldsNotice, isDownload } from './downloads.ts'
 import { dumpToolOf, objectIn, rpkEntry } from './dumps.ts'
 import { type Entry, isTotalLabel, type Parser, type Warn, warningOnce } from './entry.ts'
-import { FIELDS, ImportFormatError } from './fields.ts'
+import { FIELDS, ImportFormatError, timestampWarning } from './fields.ts'
 import type { RecordForm } from './form.ts'
 import { exportFormatOf, exportReader } from './tool-exports.ts'
 import { type FileRecord, recordOfEntry, recordOfJson } from './file-record.ts'
@@ -37,7 +37,7 @@ export function ownJsonReader(
     if (!(record instanceof ImportFormatError)) return record
     const entry = dumpedEntry(text, line)
     if (entry !== undefined) {
-      return entry instanceof ImportFormatError ? entry : recordOfEntry(entry, {})
+      return entry instanceof ImportFormatError ? entry : recordOfEntry(entry)
     }
     // Dumps come first, because they also list their headers, but read base64 differently.
     const loose = recordOfJson(text, line, true)
@@ -81,8 +81,10 @@ export function ownCsvParser(head: CsvHead, warn: Warn): Parser<FileRecord> {
   const extra = head.titles.filter((title) => title !== '' && !FIELDS.has(title.toLowerCase()))
   const unknown = isDownload(head.titles) ? undefined : extra[0]
   if (isDownload(head.titles)) warn(extraFieldsNotice(extra), head.line)
+  // An export has the records of a topic exactly, however unlikely they look.
+  const isExport = head.names.includes('offset')
   let skipped = head.end
-  let totalLine: number | undefined
+  let total: FileRecord | undefined
   return function* (piece, isLast) {
     const text = piece.slice(skipped)
     skipped = 0
@@ -95,19 +97,31 @@ export function ownCsvParser(head: CsvHead, warn: Warn): Parser<FileRecord> {
           line,
         )
       }
+      if (!isExport && timestampWarning(draft.timestamp ?? 0) !== undefined) {
+        throw new ImportFormatError(
+          `timestamp: ${draft.timestamp} does not look like epoch milliseconds. Write ` +
+            'milliseconds, or a date such as 2026-12-24 18:00.',
+          line,
+        )
+      }
       const { key, value } = draft
       const isTotal = value === null && key !== null && 'text' in key && isTotalLabel(key.text)
-      totalLine = isTotal ? line : undefined
-      yield {
-        ...(recordOfEntry({ ...draft, line, timestamp: undefined }, {}) as FileRecord),
+      if (total !== undefined) yield total
+      const record = {
+        ...(recordOfEntry({ ...draft, line, timestamp: undefined }) as FileRecord),
         timestamp: relativeMs ?? draft.timestamp ?? 0,
         isRelative: relativeMs !== undefined || draft.timestamp === null,
       }
+      total = isTotal && !isExport ? record : undefined
+      if (total === undefined) yield record
       relativeMs = undefined
     }
-    if (isLast && totalLine !== undefined) {
-      warn('The last row looks like a total. It has no value, so it is a tombstone.', totalLine)
-    }
+    if (!isLast || total === undefined) return
+    yield new ImportFormatError(
+      'The last row looks like a total. It has no value, so it would be a tombstone. Remove the ' +
+        'row, or move it up if it is a record.',
+      total.line,
+    )
   }
 }
 

@@ -11,6 +11,7 @@ import { HEADER_SEARCH_BYTES, checkIsText, layoutOf } from './file-format.ts'
 import { EXPORT_FORMATS, type RecordForm } from './form.ts'
 import { tableHeadIn } from './table-head.ts'
 import { type TableOptions, tableRows } from './table.ts'
+import { TimeColumn } from './time-column.ts'
 import { textLines } from './text-lines.ts'
 import { exportReader } from './tool-exports.ts'
 import { jsonItems, type JsonLayout, startsAsOneArray, valueEntry } from './values.ts'
@@ -117,9 +118,10 @@ function parserOf(start: FileStart, options: ReadOptions): Parser<FileRecord> {
   const parse = entryParser(start, options)
   const isStoredWhole = ['values', 'lines', 'table'].includes(form.format!)
   const watcher = isStoredWhole ? new DumpWatcher(warn) : undefined
+  const toRecord = recordConverter(form)
   return function* (piece, isLast) {
     watcher?.push(piece)
-    for (const entry of parse(piece, isLast)) yield toRecordOrError(entry, form)
+    for (const entry of parse(piece, isLast)) yield toRecord(entry)
   }
 }
 
@@ -173,8 +175,12 @@ function kcatParser(layout: JsonLayout, isBinary: boolean, warn: Warn): Parser {
   }
 }
 
-function toRecordOrError(entry: Entry | ImportFormatError, form: RecordForm) {
-  return entry instanceof ImportFormatError ? entry : recordOfEntry(entry, form)
+function recordConverter(
+  form: RecordForm,
+): (entry: Entry | ImportFormatError) => FileRecord | ImportFormatError {
+  const times = form.timestampField === undefined ? undefined : new TimeColumn(form)
+  const timeIn = times && ((written: string | undefined) => times.recordTime(written))
+  return (entry) => (entry instanceof ImportFormatError ? entry : recordOfEntry(entry, timeIn))
 }
 
 /** Both tools print U+FFFD in place of bytes that are not UTF-8. Only rpk escapes it. */
@@ -203,12 +209,13 @@ function avroReader({ form, formats }: ReadOptions): FileReader {
   const { avroValues, InvalidRecord, InvalidSchema } = formats!
   let decode: ReturnType<typeof avroValues> | undefined
   let line = 0
+  const toRecord = recordConverter(form)
   return function* (chunk, isLast) {
     try {
       for (const { schema, count, bytes: block } of blocks.push(chunk, isLast)) {
         decode ??= avroValues(schema)
         for (const { json, bytes } of decode(block, count)) {
-          const record = toRecordOrError(valueEntry(json, ++line, form), form)
+          const record = toRecord(valueEntry(json, ++line, form))
           yield record instanceof ImportFormatError
             ? record
             : { ...record, avro: { schema, bytes } }

@@ -1,6 +1,5 @@
 // Parses the timestamps in record files: epoch numbers, dates, and times relative to the loading.
 import { ImportFormatError, isoDateIn, timeIn } from './fields.ts'
-import type { RecordForm } from './form.ts'
 import { parseInstant } from '../registry/formats/calendar.ts'
 
 export interface RecordTime {
@@ -21,8 +20,6 @@ const UNITS: Readonly<Record<string, number>> = {
 const AMOUNT = /(\d+(?:\.\d+)?)(ms|[smhdw])/g
 /** A spreadsheet may put an apostrophe before the sign, to mark the cell as text. */
 const RELATIVE = new RegExp(`^'?([+-])(?:${AMOUNT.source})+$`)
-/** How many places the decimal point moves to the right to give milliseconds. */
-const SHIFTS = { s: 3, ms: 0, us: -3, ns: -6 } as const
 
 /** Throws ImportFormatError. */
 export function recordTimeIn(given: number | string | undefined): RecordTime {
@@ -31,31 +28,6 @@ export function recordTimeIn(given: number | string | undefined): RecordTime {
   if (relativeMs !== undefined) return { timestamp: relativeMs, isRelative: true }
   const timestamp = timeIn(given, utcDateIn)
   return timestamp === null ? NOW : { timestamp, isRelative: false }
-}
-
-/**
- * Parses the timestamp field of the user's own data. Without a declared unit, a number must be
- * milliseconds between 1973 and the year 5138. Throws ImportFormatError.
- */
-export function fieldTimeIn(given: string | undefined, { timestampUnit }: RecordForm): RecordTime {
-  const text = given?.trim() ?? ''
-  const isGrouped = /^\d{1,3}([,.'\u2019\s]\d{3}){2,6}$/.test(text)
-  const [, whole, fraction = ''] =
-    /^(\d{1,19})(?:[.,](\d+))?$/.exec(isGrouped ? text.replaceAll(/\D/g, '') : text) ?? []
-  if (whole === undefined) return recordTimeIn(text)
-  if (timestampUnit === undefined && (whole.length < 12 || whole.length > 13)) {
-    const unit = ({ 9: 's', 10: 's', 16: 'us', 19: 'ns' } as const)[whole.length]
-    throw new ImportFormatError(
-      `the timestamp ${text} does not look like epoch milliseconds. Declare its unit, or write a ` +
-        'date such as 2026-12-24 18:00',
-      undefined,
-      unit && { timestampUnit: unit },
-    )
-  }
-  const length = Math.max(0, whole.length + SHIFTS[timestampUnit ?? 'ms'])
-  const timestamp = Number((whole + fraction).padEnd(length, '0').slice(0, length))
-  if (Number.isSafeInteger(timestamp)) return { timestamp, isRelative: false }
-  throw new ImportFormatError(`the timestamp ${text} is too large for its unit`)
 }
 
 /** Parses `now`, or a signed duration such as -2h or -1d12h. */

@@ -1,16 +1,23 @@
 // Finds the separator and the header row of a CSV or TSV table. If the first rows allow several
 // readings, it names the option that decides.
-import {
-  type Cell,
-  CsvRows,
-  declaredSeparator,
-  isEmptyCell,
-  type Row,
-  SEPARATORS,
-} from './csv-rows.ts'
-import { excerpt, listOfNames, orError, type Warn } from './entry.ts'
+import { maxOf } from '../../../base/arrays.ts'
+import { CsvRows, declaredSeparator, isEmptyCell, type Row, SEPARATORS } from './csv-rows.ts'
+import { excerpt, orError, type Warn } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
 import type { RecordForm } from './form.ts'
+import {
+  checkDetectedHeader,
+  checkHasNoHeader,
+  checkIsOneColumn,
+  checkSameWidth,
+  checkUnique,
+  filledWidth,
+  hasData,
+  median,
+  SEPARATED_BY_SPACES,
+  type TableSample,
+  titlesOf,
+} from './header-doubts.ts'
 
 export interface TableHead {
   /** The separator, or '' if there is only one column, in which case each line is one cell. */
@@ -23,69 +30,140 @@ export interface TableHead {
   readonly line: number
   /** Whether the first row has spaces after its separators, so that cells must be trimmed. */
   readonly isPadded: boolean
+  /** Returns all rows from `line` on that are within the beginning of the file. */
+  readonly sample: () => readonly Row[]
 }
 
-interface SeparatorCandidate {
+interface SeparatorCandidate extends TableSample {
   readonly separator: string
-  /** The header row, or the first row of a table without one. */
-  readonly first: Row
-  readonly skipped: readonly Row[]
-  /** The sampled rows after the first. */
-  readonly rest: readonly Row[]
   /** The share of the sampled rows that have as many cells as the first. */
   readonly agreement: number
 }
 
-const SAMPLE_ROWS = 50
-const NUMBER_OR_DATE = /^[-+]?\d[\d.,:/T Z+-]*$/
+interface TableStart {
+  /** The start of the file, or all of it if `isWhole` is set. */
+  readonly beginning: string
+  readonly isWhole: boolean
+}
 
-/**
- * Returns undefined if the table is empty. `beginning` is the start of the file, or all of it if
- * `isEntireFile` is set. Throws ImportFormatError.
- */
+const SAMPLE_ROWS = 200
+/** A slow program's table is read after this many rows, whatever they show. */
+const MAX_AWAITED_ROWS = 50
+/** A header can also start with #, as in `#id`. A spreadsheet quotes a comment that has commas. */
+const COMMENT = /^"?#(\s|#|$)/
+
+/** Returns undefined if the table is empty. Throws ImportFormatError. */
 export function tableHeadIn(
-  { beginning, isWhole: isEntireFile }: { readonly beginning: string; readonly isWhole: boolean },
+  start: TableStart,
   form: RecordForm,
   warn: Warn,
 ): TableHead | undefined {
-  if (isEntireFile && beginning.trim() === '') return undefined
+  const { beginning, isWhole } = start
+  if (isWhole && beginning.trim() === '') return undefined
   const named = declaredSeparator(/^.*/.exec(beginning)![0])
-  const firstLine = form.headerLine ?? (named === undefined ? 1 : 2)
-  const sample = (separator: string): Row[] => {
-    return rowsOf(fromLine(beginning, firstLine), isEntireFile, new CsvRows(separator, firstLine))
-  }
-  const isPlaced = form.headerLine !== undefined || form.columns !== undefined
-  const read = (separator: string) => candidateOf(separator, sample(separator), isPlaced)
-  const readStrictly = (separator: string) =>
-    candidateOf(separator, wellQuotedRows(sample(separator)), isPlaced)
-  const detect = () =>
-    bestOf(SEPARATORS.map(readStrictly), form) ?? bestOf(SEPARATORS.map(read), form) ?? read('')
+  const topLine = named === undefined ? 1 : 2
+  const commentLine = form.headerLine ? undefined : lastCommentLine(beginning, topLine)
   const declared = form.separator ?? named ?? (form.columns?.length === 1 ? '' : undefined)
-  const reading = declared === undefined ? detect() : read(declared)
-  if (reading === undefined) {
-    throw new ImportFormatError(
-      'Cannot find the first row of the table. Check that its quotes are closed, and that it is ' +
-        'within the first 64 KiB.',
-    )
-  }
-  const { separator, first, skipped } = reading
-  const hasHeader = form.columns === undefined || form.headerLine !== undefined
-  const columnNames = hasHeader ? first.cells.map(({ text }) => text.trim()) : undefined
-  if (!isPlaced) checkHeader(columnNames!, first.line)
+  const below = readingOf(
+    start,
+    form.headerLine || (commentLine ?? topLine - 1) + 1,
+    declared,
+    form,
+  )
+  const isDetected = form.headerLine === undefined && form.columns === undefined
+  const reading =
+    (isDetected && commentLine !== undefined && withCommentHeader(start, commentLine, below)) ||
+    below
+  const { separator, first, skipped, rest } = reading
+  if (isDetected && separator === '' && declared === undefined) checkIsOneColumn(reading)
+  if (isDetected) checkDetectedHeader(reading)
+  const titles = hasHeader(reading, form) ? titlesOf(first) : undefined
+  // Columns at the end that have neither a title nor content are dropped.
+  const filled = maxOf([first, ...rest].map(({ cells }) => filledWidth(cells)))
   const names =
-    form.columns ?? columnNames!.slice(0, columnNames!.findLastIndex((title) => title !== '') + 1)
+    form.columns ?? titles?.slice(0, filled) ?? first.cells.map((_, i) => `column${i + 1}`)
   checkUnique(names, first.line)
-  if (form.columns === undefined) checkFilled(names, reading)
+  if (form.columns === undefined) checkSameWidth(names, reading)
+  if (commentLine !== undefined && first.line > topLine)
+    warn(`Skipping the comment lines above line ${first.line}.`, topLine)
   for (const { cells, line } of skipped) {
-    warn(
-      `Skipping ${excerpt(cells[0]!.text)} as a title above the header row on line ` +
-        `${first.line}. To choose the header row yourself, set the header line.`,
-      line,
-    )
+    warn(`Skipping ${excerpt(cells[0]!.text)} as a title above line ${first.line}.`, line)
   }
   const later = first.cells.slice(1).filter((cell) => !cell.isQuoted && cell.text !== '')
   const isPadded = later.length > 0 && later.every(({ text }) => text.startsWith(' '))
-  return { separator, names, titles: columnNames, line: first.line, isPadded }
+  let all: readonly Row[] | undefined
+  const sample = () => (all ??= rowsOf(start, separator, first.line, Infinity))
+  return { separator, names, titles, line: first.line, isPadded, sample }
+}
+
+function readingOf(
+  start: TableStart,
+  line: number,
+  declared: string | undefined,
+  form: RecordForm,
+): SeparatorCandidate {
+  const read = (separator: string) => candidateOf(separator, rowsOf(start, separator, line), form)
+  const readStrictly = (separator: string) =>
+    candidateOf(separator, wellQuotedRows(rowsOf(start, separator, line)), form)
+  const detect = () =>
+    bestOf(SEPARATORS.map(readStrictly), form) ?? bestOf(SEPARATORS.map(read), form) ?? read('')
+  const reading = declared === undefined ? detect() : read(declared)
+  if (reading !== undefined) return reading
+  if (declared === undefined && read(' ') !== undefined)
+    throw new ImportFormatError(SEPARATED_BY_SPACES, line, { separator: ' ' })
+  throw new ImportFormatError(
+    'Cannot find the first row of the table. Check that its quotes are closed, and that it is ' +
+      'within the first 64 KiB.',
+  )
+}
+
+/** Returns the line of the last comment among the lines with # at the top. */
+function lastCommentLine(beginning: string, topLine: number): number | undefined {
+  const lines = fromLine(beginning, topLine).split(/\r\n?|\n/)
+  const end = lines.findIndex((line) => !/^"?#|^[\s,;]*$/.test(line))
+  const at = lines
+    .slice(0, end === -1 ? undefined : end)
+    .findLastIndex((line) => COMMENT.test(line))
+  return at === -1 ? undefined : topLine + at
+}
+
+/** Returns the reading in which the last comment is the header, as in NumPy's files, if any. */
+function withCommentHeader(
+  start: TableStart,
+  line: number,
+  below: SeparatorCandidate,
+): SeparatorCandidate | undefined {
+  const { separator, first, rest } = below
+  const [comment] = rowsOf(start, separator, line, 1)
+  const width = filledWidth(first.cells)
+  if (comment?.line !== line || first.line > line + 1 || width < 2) return undefined
+  if (filledWidth(comment.cells) < width || comment.cells.length !== first.cells.length)
+    return undefined
+  if (hasData(first)) return { ...below, first: comment, rest: [first, ...rest] }
+  if (rest.filter(hasData).length > rest.length / 2) return undefined
+  throw new ImportFormatError(
+    `The header row may be this comment or line ${first.line}.`,
+    line,
+    { headerLine: first.line },
+    { headerLine: line },
+  )
+}
+
+function hasHeader(sample: TableSample, { headerLine, columns }: RecordForm): boolean {
+  if (headerLine !== undefined) return headerLine > 0
+  if (columns === undefined) return true
+  const titles = titlesOf(sample.first)
+  if (columns.every((name, i) => name.toLowerCase() === titles[i]?.toLowerCase())) return true
+  checkHasNoHeader(sample)
+  return false
+}
+
+/** Whether the row is a line of dashes, which database clients print below the header. */
+export function isRule({ cells }: Row): boolean {
+  return (
+    cells.every(({ text }) => /^[-=+:\s]*$/.test(text)) &&
+    cells.some(({ text }) => /---|===/.test(text))
+  )
 }
 
 /**
@@ -95,12 +173,12 @@ export function tableHeadIn(
 export function hasClearHead(beginning: string, form: RecordForm): boolean {
   const head = orError(0, () => tableHeadIn({ beginning, isWhole: false }, form, () => undefined)!)
   if (head instanceof ImportFormatError) {
-    return fromLine(beginning, (form.headerLine ?? 1) + SAMPLE_ROWS + 1) !== ''
+    return fromLine(beginning, (form.headerLine ?? 1) + MAX_AWAITED_ROWS + 1) !== ''
   }
-  const { separator, line, names, titles: columnNames } = head
-  const rows = rowsOf(fromLine(beginning, line), false, new CsvRows(separator, line))
+  const { names, titles: columnNames } = head
+  const rows = head.sample()
   const isPlaced = form.headerLine !== undefined || form.columns !== undefined
-  if (rows.length === SAMPLE_ROWS || (isPlaced && form.separator !== undefined)) return true
+  if (rows.length >= MAX_AWAITED_ROWS || (isPlaced && form.separator !== undefined)) return true
   if (!isPlaced && (names.length < 2 || names[0]!.startsWith('#'))) return false
   const complete = rows.filter(
     ({ cells }) => cells.length >= names.length && filledWidth(cells) <= names.length,
@@ -115,11 +193,17 @@ export function fromLine(text: string, line: number): string {
   return text.slice(ends.lastIndex)
 }
 
-function rowsOf(text: string, isEntireFile: boolean, parser: CsvRows): Row[] {
+function rowsOf(
+  { beginning, isWhole }: TableStart,
+  separator: string,
+  line: number,
+  limit = SAMPLE_ROWS,
+): Row[] {
   const rows: Row[] = []
   try {
-    for (const row of parser.push(text, isEntireFile)) {
-      if (!row.cells.every(isEmptyCell) && rows.push(row) === SAMPLE_ROWS) break
+    for (const row of new CsvRows(separator, line).push(fromLine(beginning, line), isWhole)) {
+      const isBlank = row.cells.every(isEmptyCell) || (rows.length > 0 && isRule(row))
+      if (!isBlank && rows.push(row) === limit) break
     }
   } catch (error) {
     // Quotes are misplaced if this is the wrong separator. If not, reading the row reports it.
@@ -137,18 +221,22 @@ function wellQuotedRows(rows: readonly Row[]): readonly Row[] {
 function candidateOf(
   separator: string,
   rows: readonly Row[],
-  isPlaced: boolean,
+  { headerLine, columns }: RecordForm,
 ): SeparatorCandidate | undefined {
-  const width = Math.max(
-    0,
-    rows.map(({ cells }) => filledWidth(cells)).sort((a, b) => a - b)[rows.length >> 1] ?? 0,
-  )
+  const widths = rows.map(({ cells }) => filledWidth(cells))
+  // The first half can be mostly titles, and the second half mostly notes.
+  const width = Math.max(median(widths), median(widths.slice(rows.length >> 1)))
   // A title fills only the first cell, is a comment, or is a short row above an empty line.
   const isTitle = ({ cells, line }: Row, i: number): boolean =>
     filledWidth(cells) === 1 ||
     (cells.length !== rows.at(-1)!.cells.length && cells[0]!.text.startsWith('#')) ||
     (filledWidth(cells) < width && (rows[i + 1]?.line ?? 0) > line + 1)
-  const at = isPlaced || width < 2 ? 0 : rows.findIndex((row, i) => !isTitle(row, i))
+  // Without a header, a row that has a cell for each column is a record.
+  const hasNoHeader = headerLine === 0 || columns !== undefined
+  const isSkipped = (row: Row, i: number): boolean =>
+    isTitle(row, i) &&
+    !(hasNoHeader && (row.cells.length === rows.at(-1)!.cells.length || hasData(row)))
+  const at = headerLine || width < 2 ? 0 : rows.findIndex((row, i) => !isSkipped(row, i))
   const first = rows[at]
   if (first === undefined) return undefined
   const matching = rows.slice(at).filter(({ cells }) => cells.length === first.cells.length)
@@ -159,10 +247,6 @@ function candidateOf(
     rest: rows.slice(at + 1),
     agreement: matching.length / (rows.length - at),
   }
-}
-
-function filledWidth(cells: readonly Cell[]): number {
-  return cells.findLastIndex(({ text }) => text.trim() !== '') + 1
 }
 
 /** Returns the reading with the earliest header row that most rows agree with. */
@@ -187,44 +271,6 @@ function bestOf(
     `The columns could be separated by ${excerpt(best!.separator)} or by ${excerpt(second.separator)}.`,
     best!.first.line,
     { separator: second.separator },
-  )
-}
-
-/** A first row of data that was taken for the header would be lost. */
-function checkHeader(columnNames: readonly string[], line: number): void {
-  const data = columnNames.find((title) => NUMBER_OR_DATE.test(title))
-  if (data === undefined) return
-  throw new ImportFormatError(
-    `This row has the cell ${excerpt(data)}, so it may be data and not a header row. If it is the ` +
-      `header, set the header line to ${line}. If not, name the columns.`,
-    line,
-    { columns: columnNames.slice(0, 20).map((_, i) => `column${i + 1}`) },
-  )
-}
-
-/** If all rows lack the same number of cells, only the user knows which columns they omit. */
-function checkFilled(names: readonly string[], { first, rest }: SeparatorCandidate): void {
-  const width = rest[0]?.cells.length ?? 0
-  if (rest.length < 2 || width < 2 || width >= names.length) return
-  if (rest.some(({ cells }) => cells.length !== width)) return
-  throw new ImportFormatError(
-    `The header row has ${names.length} columns, but the rows below it have ${width} cells. Name ` +
-      'the columns that they have.',
-    first.line,
-    { headerLine: first.line, columns: names.slice(0, width) },
-  )
-}
-
-function checkUnique(names: readonly string[], line: number): void {
-  const seen = new Set<string>()
-  const twice = names.filter((name) => name !== '' && seen.size === seen.add(name).size)
-  if (twice.length === 0) return
-  throw new ImportFormatError(
-    `Several columns are named ${listOfNames(twice)}. Rename them.`,
-    line,
-    {
-      headerLine: line,
-      columns: names.map((name, i) => (names.indexOf(name) === i ? name : `${name}${i + 1}`)),
-    },
+    { separator: best!.separator },
   )
 }

@@ -2,23 +2,25 @@
 //
 // An unnamed column is called column1, column2 and so on, by its position. Empty rows are skipped,
 // and a row with too few cells is rejected. Numbers keep their digits. Unless the header line is
-// given, a title above the header is skipped with a warning.
+// given, titles above the header are skipped with a notice, as are totals and notes at the end.
 import { type Cell, CsvRows, isEmptyCell, trimmedCell } from './csv-rows.ts'
 import {
   type Entry,
   excerpt,
-  isTotalLabel,
   listOfNames,
   nameLike,
   orError,
   type Parser,
   type Warn,
+  warningOnce,
 } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
 import type { FormOption, RecordForm } from './form.ts'
 import { JoinedTables } from './joined-tables.ts'
-import { cellConverter, type ColumnType } from './table-cells.ts'
-import { fromLine, type TableHead } from './table-head.ts'
+import { cellConverter, checkedDigits, type ColumnType } from './table-cells.ts'
+import { TableEnd } from './table-end.ts'
+import { fromLine, isRule, type TableHead } from './table-head.ts'
+import { TimeColumn } from './time-column.ts'
 
 export interface TableOptions {
   readonly form: RecordForm
@@ -35,31 +37,41 @@ export interface TableOptions {
  * ImportFormatError.
  */
 export function tableRows(head: TableHead, options: TableOptions): Parser {
-  const { separator, titles } = head
+  const { separator, titles, names } = head
+  const { form, warn } = options
   const entryOf = rowConverter(head, options)
-  options.onColumns?.(head.names.map((name, i) => name || `column${i + 1}`))
   const rows = new CsvRows(separator, head.line, options.maxCharacters)
-  const joined = titles && new JoinedTables(titles, options.warn)
+  const headerLine = form.headerLine === undefined ? head.line : 'declared'
+  const joined = titles && new JoinedTables(titles, warn, headerLine)
+  const end = new TableEnd(names.length)
+  const warnOnce = warningOnce(warn)
   let isFirst = true
-  let lastLabel = ''
-  let lastLine = 0
+  let isAfterGap = false
+  let isBelowHeader = false
   return function* (piece, isLast) {
     const text = isFirst ? fromLine(piece, head.line) : piece
     isFirst = false
     for (const row of rows.push(text, isLast)) {
       const { line } = row
-      if (row.cells.every(({ text }) => text.trim() === '')) continue
-      if (joined !== undefined && line === head.line) continue
+      const followsGap = isAfterGap
+      isAfterGap = row.cells.every(({ text }) => text.trim() === '')
+      if (isAfterGap) continue
+      const isUnderline = isBelowHeader && isRule(row)
+      isBelowHeader = joined !== undefined && line === head.line
+      if (isBelowHeader || isUnderline) continue
+      if (row.cells.length !== names.length && /^#(\s|$)/.test(row.cells[0]!.text)) {
+        warnOnce('Skipping this comment line, and any later ones.', line)
+        continue
+      }
       const written = joined === undefined ? row.cells : joined.cellsOf(row)
       if (written === undefined) continue
       const cells = head.isPadded ? written.map(trimmedCell) : written
-      lastLabel = cells[0]!.text
-      lastLine = line
+      if (end.hold({ cells, line, followsGap })) continue
+      for (const held of end.release())
+        yield orError(held.line, () => entryOf(held.cells, held.line))
       yield orError(line, () => entryOf(cells, line))
     }
-    if (isLast && isTotalLabel(lastLabel)) {
-      options.warn('The last row looks like a total, but is read as a record.', lastLine)
-    }
+    if (isLast) yield* end.finish(warn)
   }
 }
 
@@ -73,14 +85,25 @@ function rowConverter(
   const [timeAt] = indexesOf(head, 'timestampField', form)
   const numbers = indexesOf(head, 'numbers', form)
   const booleans = indexesOf(head, 'booleans', form)
+  const timesAt = (i: number): TimeColumn =>
+    new TimeColumn(
+      form,
+      head.sample().map(({ cells }) => cells[i]?.text ?? ''),
+    )
+  const times = timeAt === undefined ? undefined : timesAt(timeAt)
+  const fields = fieldNamesOf(head, [...(options.schemaTypes?.keys() ?? [])])
+  options.onColumns?.(fields)
   const columns = names.map((title, i) => {
-    const name = title || `column${i + 1}`
-    if (title === '' && names.includes(name)) checkNamed(head, name)
+    const name = fields[i]!
     const kind = numbers.includes(i) ? 'number' : booleans.includes(i) ? 'boolean' : undefined
     const inferred = options.schemaTypes?.get(name)
     const empty = title === '' ? 'omitted' : (inferred?.empty ?? (kind ? 'null' : 'text'))
-    const type = { kind: kind ?? inferred?.kind ?? 'text', empty }
-    const convert = cellConverter(name, type, { decimal: form.decimal, separator })
+    // An integer or an instant of the schema is a number too, but has its own checks.
+    const isNarrower = kind === 'number' && ['integer', 'instant'].includes(inferred?.kind ?? '')
+    const own = isNarrower ? undefined : kind
+    const type: ColumnType = { ...inferred, kind: own ?? inferred?.kind ?? 'text', empty }
+    const style = { decimal: form.decimal, separator, times: () => timesAt(i) }
+    const convert = cellConverter(name, type, style)
     // `join` returns flat strings, which are cheaper to copy into each record.
     const [opening, following] = ['{', ','].map((mark) =>
       [mark, JSON.stringify(name), ':'].join(''),
@@ -95,8 +118,8 @@ function rowConverter(
       const json = convert(cells[i]!.text)
       if (json !== undefined) members = (members === '' ? opening : members + following) + json
     }
-    const key = keyAt === undefined ? '' : cells[keyAt]!.text
-    const timestamp = timeAt === undefined ? undefined : cells[timeAt]!.text
+    const key = keyAt === undefined ? '' : checkedDigits(cells[keyAt]!.text, fields[keyAt]!)
+    const timestamp = times?.recordTime(cells[timeAt!]!.text)
     return {
       line,
       key: key === '' ? null : { text: key },
@@ -104,6 +127,18 @@ function rowConverter(
       timestamp,
     }
   }
+}
+
+/** A column gets the name of the schema's field that differs from its title just in case. */
+function fieldNamesOf(head: TableHead, schemaFields: readonly string[]): string[] {
+  const { names } = head
+  return names.map((title, i) => {
+    if (title === '' && names.includes(`column${i + 1}`)) checkNamed(head, `column${i + 1}`)
+    const field = nameLike(title, schemaFields)
+    return field !== undefined && nameLike(field, names) === title
+      ? field
+      : title || `column${i + 1}`
+  })
 }
 
 function checkNamed({ line }: TableHead, name: string): never {

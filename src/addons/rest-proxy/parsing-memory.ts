@@ -1,5 +1,5 @@
-// Limits the heap that parsed request bodies take. Parsed JSON can be 80 times as large as its text,
-// so the limit on a body's bytes does not protect the heap.
+// Limits the heap that parsed request bodies take. Parsed JSON can be 80 times as large as its
+// text, so the limit on a body's bytes does not protect the heap.
 import { getHeapStatistics } from 'node:v8'
 import { reject } from './call.ts'
 

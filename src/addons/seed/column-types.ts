@@ -8,6 +8,8 @@ import type { Formats } from './compatibility.ts'
 
 type Kind = ColumnType['kind']
 
+const AVRO_UNITS = { millis: 'ms', micros: 'us', nanos: 'ns' } as const
+
 /** `message` selects the Protobuf message. Throws InvalidSchema. */
 export function columnTypesOf(
   formats: Formats,
@@ -29,7 +31,8 @@ export function columnTypesOf(
 
 /** A cell that may be text stays text. */
 function typeOf(kinds: readonly Kind[], isNullable: boolean): ColumnType {
-  const kind = kinds.includes('text') ? 'text' : (kinds[0] ?? 'text')
+  const widest = (['text', 'number'] as const).find((each) => kinds.includes(each))
+  const kind = widest ?? kinds[0] ?? 'text'
   return { kind, empty: isNullable ? 'null' : kind === 'text' ? 'text' : 'omitted' }
 }
 
@@ -37,18 +40,30 @@ function avroType(type: AvroType): ColumnType {
   const branches = type.kind === 'union' ? type.branches : [type]
   const present = branches.filter(({ kind }) => kind !== 'null')
   const found = typeOf(present.map(avroKind), present.length < branches.length)
-  // An empty string is not a date or an enum symbol.
+  const unit = present.map(timestampUnitOf).find((each) => each !== undefined)
+  if (found.kind === 'instant' && unit !== undefined) return { ...found, unit }
+  // An empty string is not a time of day or an enum symbol.
   const isString = present.some(({ kind }) => kind === 'string' || kind === 'bytes')
   return found.empty === 'text' && !isString ? { ...found, empty: 'omitted' } : found
 }
 
-function avroKind({ kind, properties }: AvroType): Kind {
+function timestampUnitOf({ kind, properties }: AvroType): ColumnType['unit'] {
+  const logical = properties.get('logicalType')
+  if (kind !== 'long' || typeof logical !== 'string') return undefined
+  return Object.entries(AVRO_UNITS).find(([name]) => logical.endsWith(`timestamp-${name}`))?.[1]
+}
+
+function avroKind(type: AvroType): Kind {
+  const { kind, properties } = type
   const logical = properties.get('logicalType')
   if (logical === 'decimal') return 'number'
-  // The encoder accepts a date or time as text, and rejects digits that could mean two things.
+  if (timestampUnitOf(type) !== undefined) return 'instant'
+  if (logical === 'date' && kind === 'int') return 'day'
+  // The encoder accepts a time of day as text, and rejects digits that could mean two things.
   if (typeof logical === 'string' && /date|time/.test(logical)) return 'text'
   if (kind === 'boolean') return 'boolean'
-  if (['int', 'long', 'float', 'double'].includes(kind)) return 'number'
+  if (kind === 'int' || kind === 'long') return 'integer'
+  if (kind === 'float' || kind === 'double') return 'number'
   return ['record', 'array', 'map'].includes(kind) ? 'json' : 'text'
 }
 
@@ -57,28 +72,68 @@ function protobufKind({ type, isRepeated }: LinkedField): Kind {
   const name = typeof type === 'string' ? type : type.fullName
   if (/^(bool|google\.protobuf\.BoolValue)$/.test(name)) return 'boolean'
   if (/^(string|bytes|google\.protobuf\.StringValue)$/.test(name)) return 'text'
-  if (typeof type === 'string') return 'number'
+  if (/^(float|double|google\.protobuf\.(Float|Double)Value)$/.test(name)) return 'number'
+  if (name === 'google.protobuf.Timestamp') return 'instant'
+  if (typeof type === 'string' || /^google\.protobuf\.U?Int\d\dValue$/.test(name)) return 'integer'
   return type.kind === 'enum' ? 'text' : 'json'
 }
 
 const JSON_KINDS: ReadonlyMap<unknown, Kind> = new Map([
   ['string', 'text'],
-  ['integer', 'number'],
+  ['integer', 'integer'],
   ['number', 'number'],
   ['boolean', 'boolean'],
   ['array', 'json'],
   ['object', 'json'],
 ] as const)
 
+const JSON_FORMATS: ReadonlyMap<unknown, Kind> = new Map([
+  ['date-time', 'instant'],
+  ['date', 'day'],
+] as const)
+
 function jsonTypes(root: unknown): Map<string, ColumnType> {
-  const member = (of: unknown, name: string): unknown => (isMap(of) ? of.get(name) : undefined)
-  const properties = member(root, 'properties')
   const types = new Map<string, ColumnType>()
-  for (const [name, property] of isMap(properties) ? properties : []) {
-    const choices = [property, member(property, 'anyOf'), member(property, 'oneOf')].flat()
-    const names = choices.flatMap((choice) => member(choice, 'type') ?? [])
-    const kinds = names.flatMap((each) => JSON_KINDS.get(each) ?? [])
-    types.set(String(name), typeOf(kinds, names.includes('null')))
+  for (const part of partsOf(root, root)) {
+    const properties = member(part, 'properties')
+    for (const [name, property] of isMap(properties) ? properties : []) {
+      const choices = partsOf(property, root)
+      const kinds = choices.flatMap(jsonKinds)
+      const isNullable = choices.flatMap((choice) => member(choice, 'type')).includes('null')
+      if (!types.has(String(name))) types.set(String(name), typeOf(kinds, isNullable))
+    }
   }
   return types
+}
+
+function jsonKinds(schema: unknown): Kind[] {
+  const time = JSON_FORMATS.get(member(schema, 'format'))
+  return [member(schema, 'type')]
+    .flat()
+    .flatMap((name) => (name === 'string' ? time : undefined) ?? JSON_KINDS.get(name) ?? [])
+}
+
+/** Returns a schema with those that it combines, or refers to within its own document. */
+function partsOf(schema: unknown, root: unknown): unknown[] {
+  const parts = new Set([schema])
+  // The loop also visits the parts that it adds, each only once.
+  for (const part of parts) {
+    const reference = member(part, '$ref')
+    if (typeof reference === 'string' && reference.startsWith('#/')) {
+      const path = reference.split('/').slice(1)
+      parts.add(
+        path.reduce(
+          (at, name) => member(at, name.replaceAll('~1', '/').replaceAll('~0', '~')),
+          root,
+        ),
+      )
+    }
+    for (const each of ['allOf', 'anyOf', 'oneOf'].flatMap((name) => member(part, name)))
+      parts.add(each)
+  }
+  return [...parts]
+}
+
+function member(of: unknown, name: string): unknown {
+  return isMap(of) ? of.get(name) : undefined
 }

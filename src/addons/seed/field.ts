@@ -4,6 +4,7 @@ import { isTooDeep } from '../../../base/json-nesting.ts'
 import { closestMatch } from '../../../base/nearest.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { Document, LineCounter } from './bundled-yaml.ts'
+import { manifestBytesLimit } from './heap-limits.ts'
 
 type Yaml = typeof import('./bundled-yaml.ts')
 
@@ -44,6 +45,12 @@ const YAML_ERRORS: Readonly<Record<string, string>> = {
 
 /** Parses a YAML file and returns its root. Rejects with StartFailure. */
 export async function parseYaml(file: string, text: string): Promise<Field> {
+  const { max, advice } = manifestBytesLimit()
+  if (Buffer.byteLength(text) > max) {
+    throw usageFailure(
+      `${file} exceeds the limit of ${max} bytes. Move its records into record files.${advice}`,
+    )
+  }
   // The parser would take seconds to run out of stack.
   if (isTooDeep(text)) throw usageFailure(`${file}: Invalid YAML: ${TOO_DEEP}.`)
   const yaml = await import('./bundled-yaml.ts')

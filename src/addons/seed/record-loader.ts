@@ -17,6 +17,7 @@ import type { Formats } from './compatibility.ts'
 import { encodeJson, type FileRecord, recordOfJson } from '../record-files/file-record.ts'
 import type { SeedFolder } from './folder.ts'
 import { isGenerated, readGenerated } from './generated-source.ts'
+import { recordCountLimit } from './heap-limits.ts'
 import { maxSizeOf } from './partitioning.ts'
 import { fileReader } from '../record-files/record-file.ts'
 import { failureOf, isInlineRecord, readSource, type RecordSource } from './record-source.ts'
@@ -24,7 +25,6 @@ import type { Encoder, SchemaCatalog, SchemaSelector } from './schema-catalog.ts
 import {
   type Generation,
   MAX_SEED_BYTES,
-  MAX_SEED_RECORDS,
   type SeedRecord,
   type SeedSchema,
   type TopicData,
@@ -80,6 +80,7 @@ export class RecordLoader {
   readonly #catalog: SchemaCatalog
   readonly #options: LoaderOptions
   readonly #topics = new Map<string, TopicData>()
+  readonly #countLimit = recordCountLimit()
   #count = 0
   #generatedBytes = 0
 
@@ -204,8 +205,9 @@ export class RecordLoader {
 
   /** `ownSchema` is the schema of the Avro file, if the value is stored as the file has it. */
   #recordOf(entry: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
-    if (++this.#count > MAX_SEED_RECORDS) {
-      const limit = `The seed exceeds the limit of ${MAX_SEED_RECORDS} records.`
+    const { max, advice } = this.#countLimit
+    if (++this.#count > max) {
+      const limit = `The seed exceeds the limit of ${max} records.${advice}`
       throw new ImportFormatError(limit, entry.line)
     }
     if (this.#count % RECORDS_PER_PROGRESS === 0) {

@@ -73,18 +73,19 @@ export function readSource(item: Field, folder: SeedFolder): RecordSource {
 
 export function failureOf(
   { name, file, form, ignoresPartitions }: RecordSource,
-  { message, line, fix }: ImportFormatError,
+  { message, line, fix, otherFix }: ImportFormatError,
 ): StartFailure {
   const place = line === undefined ? file.path : `${file.path}:${line}`
-  const problem = `${place}: ${withoutLine(message)}`
-  if (fix === undefined) return usageFailure(problem)
-  const fields = { ...withFix(form, fix), partition: ignoresPartitions ? 'auto' : undefined }
-  const lines = Object.entries(fields)
-    .filter(([, value]) => value !== undefined)
-    .map(([option, value]) => `\n        ${option}: ${yamlOf(value)}`)
-  return usageFailure(
-    `${problem}\n${INTRODUCTION}\n    records:\n      - file: ${yamlOf(name)}${lines.join('')}`,
-  )
+  const advice = [fix, otherFix]
+    .filter((each) => each !== undefined)
+    .map((each, i) => {
+      const fields = { ...withFix(form, each), partition: ignoresPartitions ? 'auto' : undefined }
+      const lines = Object.entries(fields)
+        .filter(([, value]) => value !== undefined)
+        .map(([option, value]) => `\n        ${option}: ${yamlOf(value)}`)
+      return `\n${i === 0 ? INTRODUCTION : 'Or:'}\n    records:\n      - file: ${yamlOf(name)}${lines.join('')}`
+    })
+  return usageFailure(`${place}: ${withoutLine(message)}${advice.join('')}`)
 }
 
 const INTRODUCTION = 'If this describes the file, write it in seed.yaml:'

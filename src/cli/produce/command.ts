@@ -1,6 +1,7 @@
 // `samsa produce TOPIC` sends each line of standard input as a record. Each chunk of input is sent
 // immediately, so typed lines arrive at once. The next chunk is read only after the brokers have
 // acknowledged it, so a large file needs little memory.
+import type { RecordForm } from '../../addons/record-files/form.ts'
 import { type Partitioner, PARTITIONERS } from '../../client/partitioner.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { echoInto } from '../../platform/shell.ts'
@@ -20,7 +21,8 @@ import { exitForSignal } from '../shared/signal-exit.ts'
 import { PRODUCE_ALIASES } from './aliases.ts'
 import { DeferredStop } from './deferred-stop.ts'
 import { Encoders } from './encoders.ts'
-import { fileRecords } from './file-input.ts'
+import { checkFile } from './file-check.ts'
+import { fileRecords, type ReadOutcome } from './file-input.ts'
 import { FORMAT_OPTIONS, formOf } from './form-options.ts'
 import { GENERATE_OPTIONS, generationOf } from './generate-options.ts'
 import { checkKey, withFixedKey } from './fixed-key.ts'
@@ -28,7 +30,7 @@ import { generatedRecords, readKeys } from './generated-input.ts'
 import { lineRecords } from './line-input.ts'
 import { generatedPreview, previewContext, withTimestampCheck } from './old-timestamps.ts'
 import { type InputRecord, Sender } from './sender.ts'
-import { sizeLimitOf } from './size-limit.ts'
+import { topicLimitsOf } from './topic-limits.ts'
 
 export const produceDeclaration = {
   name: 'produce',
@@ -111,11 +113,7 @@ export async function produce(context: CommandContext, words: readonly string[])
   const { options, impliedRegistry } = await withOwnRegistry(context, given)
   const topic = operands[0]!
   if (operands[1] !== undefined) throw unexpectedArgument(options, topic, operands[1])
-  const { json, 'key-separator': separator } = options
-  if (json && separator !== undefined) {
-    throw usageFailure('Cannot use --key-separator with --json. Put the key in the "key" field.')
-  }
-  checkKey(options)
+  checkKeyOptions(options)
   const generation = generationOf(context, options)
   const form = generation ? undefined : formOf(options)
   const readsLines = (generation ?? form) === undefined
@@ -129,15 +127,16 @@ export async function produce(context: CommandContext, words: readonly string[])
       const encoders = await Encoders.open(context, { topic, options, impliedRegistry })
       const { writers } = encoders
       const applyOptions = withFixedKey(placeRecord, options.key, writers)
-      // The limit applies after compression.
-      const lookUpSizeLimit = async () =>
-        sending.compression === 'none' ? sizeLimitOf(client, topic) : Infinity
+      const lookUpLimits = () => topicLimitsOf(client, topic, sending.compression)
+      const lookUpSizeLimit = async () => (await lookUpLimits()).maxBytes
+      const outcome: ReadOutcome = {}
       const registry = options['schema-registry']
       const keys = generation && (await readKeys(context, client, generation, registry))
       const partitioning = { partitioner: sending.partitioner, roundRobin: sending.roundRobinStart }
       const destination = { client, topic, partitioning, applyOptions }
       const send = async (input: Batches, preview?: Preview): Promise<number> => {
-        const hasTimestamps = json || form !== undefined || generation?.startMs !== undefined
+        const hasTimestamps =
+          options.json || (form && hasOwnTimestamps(form)) || generation?.startMs !== undefined
         const batches = hasTimestamps
           ? await withTimestampCheck(destination, input, preview)
           : input
@@ -150,7 +149,7 @@ export async function produce(context: CommandContext, words: readonly string[])
             if (!readsLines) sender.showProgress()
           }
         } finally {
-          sender.finish()
+          sender.finish(outcome)
         }
         return sender.rejected === 0 ? 0 : EXIT_FAILURE
       }
@@ -161,8 +160,15 @@ export async function produce(context: CommandContext, words: readonly string[])
         )
       const read = (from: CommandContext, deferred = new DeferredStop(from)): Batches =>
         form
-          ? fileRecords(from, form, { encoders, lookUpSizeLimit, stop: deferred })
-          : lineRecords(from, options, encoders)
+          ? fileRecords(from, form, { encoders, lookUpSizeLimit, stop: deferred, outcome })
+          : lineRecords(from, options, { encoders, lookUpSizeLimit })
+      const unchecked = form && previewContext(context)
+      if (unchecked)
+        await checkFile(context, read(unchecked), {
+          limits: await lookUpLimits(),
+          applyOptions,
+          outcome,
+        })
       const again = previewContext(context)
       if (form || !context.isInteractive) return send(read(context, stop), again && read(again))
       context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)
@@ -170,6 +176,17 @@ export async function produce(context: CommandContext, words: readonly string[])
     },
   )
   return stop.signal === undefined ? exitCode : exitForSignal(context, stop.signal)
+}
+
+function checkKeyOptions(options: Options): void {
+  if (options.json && options['key-separator'] !== undefined) {
+    throw usageFailure('Cannot use --key-separator with --json. Put the key in the "key" field.')
+  }
+  checkKey(options)
+}
+
+function hasOwnTimestamps({ format = 'records', timestampField }: RecordForm): boolean {
+  return timestampField !== undefined || !['table', 'values', 'lines', 'avro'].includes(format)
 }
 
 function senderOptions({ random }: CommandContext, options: Options, unit: 'line' | 'record') {

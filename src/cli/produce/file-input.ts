@@ -27,6 +27,14 @@ interface FileInputOptions {
   readonly encoders: Encoders
   readonly lookUpSizeLimit: () => Promise<number>
   readonly stop: DeferredStop
+  readonly outcome?: ReadOutcome
+}
+
+/** The facts for the closing line, which the reader fills in. */
+export interface ReadOutcome {
+  columns?: readonly string[]
+  /** Whether an error has advised other options. */
+  hasAdvice?: boolean
 }
 
 /**
@@ -36,7 +44,7 @@ interface FileInputOptions {
 export async function* fileRecords(
   context: CommandContext,
   form: RecordForm,
-  { encoders, lookUpSizeLimit, stop }: FileInputOptions,
+  { encoders, lookUpSizeLimit, stop, outcome = {} }: FileInputOptions,
 ): AsyncGenerator<Iterable<InputRecord>> {
   let sizeLimit: number | undefined
   let bytesSinceRecord = 0
@@ -50,6 +58,7 @@ export async function* fileRecords(
     schemaTypes: form.format === 'table' ? encoders.writers?.value?.columnTypes?.() : undefined,
     maxCharacters: MAX_LINE_BYTES,
     maxRecordBytes: () => sizeLimit ?? Infinity,
+    onColumns: (names) => (outcome.columns = names),
     warn: (message, line) => context.error(`samsa: line ${line}: ${printableLines(message)}\n`),
   })
   function* recordsIn(
@@ -62,12 +71,14 @@ export async function* fileRecords(
       const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
       for (const entry of read(bytes, isLast, state)) {
         hasRecord = true
+        if (entry instanceof ImportFormatError) outcome.hasAdvice ||= entry.fix !== undefined
         stop.release()
         bytesSinceRecord = chunk.length
         yield { line: entry.line!, record: convert(entry, nowMs, encoders) }
       }
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
+      outcome.hasAdvice ||= error.fix !== undefined
       if (state === 'interrupted') {
         yield { line: error.line ?? 1, record: new Error(importErrorText(error)) }
         return
@@ -117,6 +128,6 @@ function waitingNotice({ format }: RecordForm): string {
   )
 }
 
-function importErrorText({ message, fix }: ImportFormatError): string {
-  return withoutLine(message) + optionsAdvice(fix)
+function importErrorText({ message, fix, otherFix }: ImportFormatError): string {
+  return withoutLine(message) + optionsAdvice(fix, otherFix)
 }

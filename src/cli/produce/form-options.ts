@@ -22,12 +22,15 @@ export const FORMAT_OPTIONS = {
   'timestamp-field': text('NAME', 'values, table, avro: Take the timestamp from this field'),
   'timestamp-unit': text(
     'UNIT',
-    'Read that field as epoch s, ms, us or ns (default: ms or a date)',
+    "Read that field, and a table's time fields, as epoch s, ms, us or ns (default: ms or a date)",
   ),
   numbers: text('NAME,...', 'table: Send these columns as numbers (default: as text)'),
   booleans: text('NAME,...', 'table: Send these columns as true or false'),
   columns: text('NAME,...', 'table: Name the columns of a table that has no header row'),
-  'header-line': text('N', 'table: Read the header row from line N (default: detected)'),
+  'header-line': text(
+    'N',
+    'table: Read the header row from line N, or 0 for none (default: detected)',
+  ),
   separator: text('CHAR', 'table: Split the columns at CHAR, or at tab (default: detected)'),
   decimal: text('CHAR', 'table: Read numbers with this decimal separator, a period or a comma'),
   'date-order': text(
@@ -67,13 +70,19 @@ export function formOf(options: Options & { readonly json: boolean }): RecordFor
   )
 }
 
-/** Returns a sentence, after a space, that names the options of `fix`. */
-export function optionsAdvice(fix: RecordForm | undefined): string {
-  if (fix === undefined) return ''
+/** Returns a sentence, after a space, that names the options of each fix. */
+export function optionsAdvice(...fixes: readonly (RecordForm | undefined)[]): string {
+  const choices = fixes.filter((fix) => fix !== undefined).map(optionsOf)
+  return choices.length === 0
+    ? ''
+    : ` If this describes the input, pass: ${choices.join('\nOr pass: ')}`
+}
+
+function optionsOf(fix: RecordForm): string {
   const words = Object.entries(fix).map(([option, value]) => {
     return `--${nameOf(option as FormOption)} ${value === '\t' ? 'tab' : shellWord(String(value))}`
   })
-  return ` If this describes the input, pass: ${words.join(' ')}`
+  return words.join(' ')
 }
 
 function nameOf(option: FormOption): keyof Options {

@@ -2,6 +2,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
 import { separatorIn } from '../../addons/record-files/form.ts'
+import { MAX_UNCHECKED_VALUES } from '../../addons/record-files/values.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { Lines } from '../shared/lines.ts'
@@ -12,6 +13,9 @@ import type { Encoders } from './encoders.ts'
 import { jsonRecord } from './json-input.ts'
 import { checkFirstBytes, LineCheck } from './line-check.ts'
 import type { InputRecord } from './sender.ts'
+import { sizeAdvice } from './topic-limits.ts'
+
+const COMMA = 0x2c
 
 interface LineOptions {
   readonly json: boolean
@@ -22,18 +26,30 @@ interface LineOptions {
 export async function* lineRecords(
   context: CommandContext,
   { json, 'key-separator': written }: LineOptions,
-  encoders: Encoders,
+  {
+    encoders,
+    lookUpSizeLimit,
+  }: { readonly encoders: Encoders; readonly lookUpSizeLimit: () => Promise<number> },
 ): AsyncGenerator<Iterable<InputRecord>> {
   const separator = written && separatorIn(written)
   const textRecord = textRecordParser(separator, context.clock)
   let line = 0
   let hasKey = false
   const parse = (bytes: Uint8Array): ReadRecord['record'] => {
+    if (json && bytes.length > MAX_UNCHECKED_VALUES) return () => longJsonRecord(bytes)
     if (json) return jsonRecord(bytes, encoders, context.clock)
     const record = textRecord(bytes)
     hasKey ||= record.key !== null
     const writers = encoders.forLine(record.value)
     return writers ? encodedLine(record, writers, separator) : record
+  }
+  let sizeLimit: number | undefined
+  const longJsonRecord = async (bytes: Uint8Array): Promise<InputRecord['record']> => {
+    const commas = commasIn(bytes)
+    if (commas > MAX_UNCHECKED_VALUES && commas > (sizeLimit ??= await lookUpSizeLimit()))
+      return new Error(`The line has over ${commas} values. ${sizeAdvice(bytes)}`)
+    const record = jsonRecord(bytes, encoders, context.clock)
+    return typeof record === 'function' ? record() : record
   }
   function* numbered(taken: readonly Uint8Array[]): Generator<ReadRecord> {
     for (const bytes of taken) yield { line: ++line, record: parse(bytes) }
@@ -48,6 +64,12 @@ export async function* lineRecords(
   }
   yield* resolvedBatches(numbered(check.take(lines.end(), true)))
   if (separator && line > 0 && !hasKey) context.error(missingSeparatorWarning(written))
+}
+
+function commasIn(bytes: Uint8Array): number {
+  let count = 0
+  for (let at = 0; at < bytes.length; at++) if (bytes[at] === COMMA) count++
+  return count
 }
 
 function textRecordParser(

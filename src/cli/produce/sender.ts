@@ -3,8 +3,8 @@
 import type { Alarm } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { listOfNames } from '../../addons/record-files/entry.ts'
 import { timestampWarning } from '../../addons/record-files/fields.ts'
-import { innerArrayAdvice } from '../../addons/record-files/inner-array.ts'
 import {
   type Client,
   hasCode,
@@ -20,6 +20,8 @@ import { unknownTopic } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { notice } from '../shared/notice.ts'
+import type { ReadOutcome } from './file-input.ts'
+import { KEY_ADVICE, sizeAdvice, TIMESTAMP_ADVICE } from './topic-limits.ts'
 
 export interface InputRecord {
   readonly line: number
@@ -150,7 +152,7 @@ export class Sender {
     this.#context.error(`${this.#sentText()} so far\n`)
   }
 
-  finish(): void {
+  finish({ columns, hasAdvice }: ReadOutcome = {}): void {
     this.#deliveryTimer?.cancel()
     this.#producer.close()
     const partitions = this.#client.cachedTopic(this.#topic)?.partitions.length ?? 0
@@ -165,7 +167,13 @@ export class Sender {
     const lines = unreported === 1 ? `${this.#unit} was` : `${this.#unit}s were`
     const more = unreported > 0 ? `${unreported} more ${lines} rejected; ` : ''
     const lost = this.#failure && `; ${this.#unit} ${this.#lostFrom} is the first that was not sent`
-    this.#context.error(`${more}${this.#sentText()} to ${this.#topic}${lost ?? ''}\n`)
+    const named =
+      columns && this.#sent > 0 ? `, with the columns ${printableLines(listOfNames(columns))}` : ''
+    const again =
+      hasAdvice && this.#sent > 0 ? '; a run with other options would send them again' : ''
+    this.#context.error(
+      `${more}${this.#sentText()} to ${this.#topic}${named}${lost ?? ''}${again}\n`,
+    )
   }
 
   /**
@@ -229,18 +237,10 @@ export class Sender {
 
   /** Returns the text to append to the error, or undefined if the error affects all lines. */
   #adviceFor({ partition, value }: KeptFields, error: Error): string | undefined {
-    if (hasCode(error, errors.MESSAGE_TOO_LARGE)) {
-      return `. The record exceeds the topic's max.message.bytes${innerArrayAdvice(value)}.`
-    }
-    if (hasCode(error, errors.INVALID_TIMESTAMP)) {
-      return (
-        ". Correct the timestamp, or raise the topic's message.timestamp.after.max.ms or " +
-        'message.timestamp.before.max.ms.'
-      )
-    }
-    if (hasCode(error, errors.INVALID_RECORD) && /compacted/i.test(error.message)) {
-      return '. A compacted topic needs keys. Set them with --key, --key-field or --key-separator.'
-    }
+    if (hasCode(error, errors.MESSAGE_TOO_LARGE)) return `. ${sizeAdvice(value)}`
+    if (hasCode(error, errors.INVALID_TIMESTAMP)) return `. ${TIMESTAMP_ADVICE}`
+    if (hasCode(error, errors.INVALID_RECORD) && /compacted/i.test(error.message))
+      return `. ${KEY_ADVICE}`
     if (isRecordError(error)) return ''
     if (!this.#hasOwnPartitions || !hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION))
       return undefined

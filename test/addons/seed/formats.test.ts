@@ -183,14 +183,14 @@ test.each<[string, string | Buffer, string]>([
   ],
   ['', 'key,value,price\na,b,1', 'format: table'],
   ['format: table', 'a,b;c\nd,e;f', 'by "," or by ";".\nIf this describes'],
-  ['format: table', '1,ann\n2,bob', 'format: table\n        columns: [column1, column2]'],
+  ['format: table', '1,ann\n2,bob', 'format: table\n        headerLine: 0\nOr:'],
   ['format: table', 'a,a\n1,2', 'headerLine: 1\n        columns: [a, a2]'],
   ['format: table', 'a,b\n1,2\n1,2,3\n1,2', 'data:3: Invalid record: the row has 3 cells'],
   ['format: table', '{"a":1,"b":2}', 'format: values'],
   ['format: table, keyField: x', 'a,b\n1,2', 'has no column "x". It has "a", "b".'],
   ['format: table, numbers: b', 'a;b\n1;1,5', 'numbers: [b]\n        decimal: ","'],
   ['format: table, numbers: b', 'a;b\n1;1.234', 'depends on the decimal separator'],
-  ['format: table, numbers: b', 'a,b\n1,n/a', '"n/a" in the column "b" is not a number'],
+  ['format: table, numbers: b', 'a,b\n1,few', '"few" in the column "b" is not a number'],
   ['format: table, timestampField: b', 'a,b\n1,1700000000', 'timestampUnit: s'],
   ['format: lines', Buffer.from('a\né', 'latin1'), 'data:2: The text is not valid UTF-8'],
   ['format: lines, encoding: latin1', 'é', 'declared as windows-1252, but is UTF-8'],
@@ -230,13 +230,15 @@ test.each<[RecordForm, string | Buffer]>([
   expect(JSON.stringify(read(bytes, start.length))).toBe(JSON.stringify(whole))
 })
 
-test('warns about a last row named Total', async () => {
-  const warnings: string[] = []
-  expect(await pairsOf('', 'key,value\na,1\nTotal,\n', {}, warnings)).toContainEqual([
-    'Total',
-    null,
+test('rejects a last row named Total that would be a tombstone, unless it is in an export', async () => {
+  await expect(seedOf('', 'key,value\na,1\nTotal,\n')).rejects.toThrow(
+    'data:3: The last row looks like a total',
+  )
+  expect(await pairsOf('', 'key,value\nTotal,\na,1\n')).toEqual([
+    ['Total', null],
+    ['a', '1'],
   ])
-  expect(warnings).toEqual([expect.stringContaining('data:3: The last row looks like a total')])
+  expect(await pairsOf('', 'key,value,offset\nTotal,,0\n')).toEqual([['Total', null]])
 })
 
 test('reads seed.yml with merge keys, replicas, a partitioner and inline records', async () => {

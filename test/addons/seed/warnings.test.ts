@@ -27,7 +27,7 @@ test.each([
 ])('warns once per file about the timestamp %d', async (timestamp, hint) => {
   const files = {
     'seed.yaml': manifest('[a.csv, b.jsonl]'),
-    'a.csv': `value,timestamp\nx,5\nx,${timestamp}\nx,${timestamp}`,
+    'a.csv': `value,timestamp,offset\nx,5,0\nx,${timestamp},1\nx,${timestamp},2`,
     'b.jsonl': lines([{ value: 'x', timestamp }]),
   }
   expect(await warningsOf(files)).toEqual([

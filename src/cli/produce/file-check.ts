@@ -1,0 +1,50 @@
+// Reads a file once before `samsa produce --format` sends it. Otherwise the records before an error
+// would be sent twice when the user has corrected the file or the options.
+import { printableLines } from '../../../base/printable.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
+import type { ProducerRecord } from '../../client/index.ts'
+import type { CommandContext } from '../shared/context.ts'
+import type { ReadOutcome } from './file-input.ts'
+import type { InputRecord } from './sender.ts'
+import { type TopicLimits, violationOf } from './topic-limits.ts'
+
+const PROGRESS_INTERVAL_MS = 2000
+
+interface CheckOptions {
+  readonly limits: TopicLimits
+  readonly applyOptions: (record: ProducerRecord) => ProducerRecord
+  readonly outcome: ReadOutcome
+}
+
+/** Rejects with StartFailure at the first record that could not be sent. */
+export async function checkFile(
+  context: CommandContext,
+  batches: AsyncIterable<Iterable<InputRecord>>,
+  { limits, applyOptions, outcome }: CheckOptions,
+): Promise<void> {
+  const { clock } = context
+  let count = 0
+  let progressAt = clock.monotonic() + PROGRESS_INTERVAL_MS
+  try {
+    for await (const batch of batches) {
+      const nowMs = clock.now()
+      for (const { line, record } of batch) {
+        if (record === undefined) continue
+        count++
+        const problem =
+          'message' in record ? record.message : violationOf(applyOptions(record), limits, nowMs)
+        if (problem === undefined) continue
+        const advice = outcome.hasAdvice
+          ? ''
+          : '\nTo skip such records, pipe the file into the command.'
+        throw new StartFailure(`Line ${line}: ${printableLines(problem)}${advice}`)
+      }
+      if (clock.monotonic() < progressAt) continue
+      progressAt = clock.monotonic() + PROGRESS_INTERVAL_MS
+      context.error(`${count} records checked so far\n`)
+    }
+  } catch (error) {
+    if (!(error instanceof StartFailure)) throw error
+    throw new StartFailure(`Nothing was sent. ${error.message}`, error.exitCode, error)
+  }
+}

@@ -1,0 +1,88 @@
+// Finds out which records of `samsa produce` the topic would reject.
+import { errors } from '../../../protocol/errors.ts'
+import { type CompressionType, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/index.ts'
+import { innerArrayAdvice } from '../../addons/record-files/inner-array.ts'
+import { brokerConfigOf } from '../../addons/seed/broker-config.ts'
+import { type Client, ClientError, type ProducerRecord } from '../../client/index.ts'
+import { describeTopicConfigs } from '../../client/configs.ts'
+import { PeerError } from '../../net/peer.ts'
+
+/** A limit that is unknown is Infinity. */
+export interface TopicLimits {
+  readonly maxBytes: number
+  readonly isCompacted: boolean
+  readonly maxFutureMs: number
+  readonly maxPastMs: number
+}
+
+export const KEY_ADVICE =
+  'A compacted topic needs keys. Set them with --key, --key-field or --key-separator.'
+export const TIMESTAMP_ADVICE =
+  "Correct the timestamp, or raise the topic's message.timestamp.after.max.ms or " +
+  'message.timestamp.before.max.ms.'
+
+/** The topic's keys, with the broker's keys that give their defaults. */
+const KEYS = {
+  'max.message.bytes': 'message.max.bytes',
+  'cleanup.policy': 'log.cleanup.policy',
+  'message.timestamp.type': 'log.message.timestamp.type',
+  'message.timestamp.after.max.ms': 'log.message.timestamp.after.max.ms',
+  'message.timestamp.before.max.ms': 'log.message.timestamp.before.max.ms',
+} as const
+
+type Setting = (key: keyof typeof KEYS) => string | null | undefined
+
+export function sizeAdvice(value: Uint8Array | null): string {
+  return `The record exceeds the topic's max.message.bytes${innerArrayAdvice(value)}.`
+}
+
+/** Returns the limits that the topic has or would get. */
+export async function topicLimitsOf(
+  client: Client,
+  topic: string,
+  compression: CompressionType,
+): Promise<TopicLimits> {
+  const setting = await settingsOf(client, topic)
+  const limit = (key: keyof typeof KEYS, applies: boolean): number =>
+    applies ? Number(setting(key) ?? Infinity) : Infinity
+  const keepsTimes = setting('message.timestamp.type') !== 'LogAppendTime'
+  return {
+    // The limit applies after compression.
+    maxBytes: limit('max.message.bytes', compression === 'none'),
+    isCompacted: setting('cleanup.policy')?.includes('compact') === true,
+    maxFutureMs: limit('message.timestamp.after.max.ms', keepsTimes),
+    maxPastMs: limit('message.timestamp.before.max.ms', keepsTimes),
+  }
+}
+
+/** Returns the reason if the topic would reject the record. */
+export function violationOf(
+  record: ProducerRecord,
+  limits: TopicLimits,
+  nowMs: number,
+): string | undefined {
+  const { key, value, timestamp } = record
+  if (limits.isCompacted && key === null) return `The record has no key. ${KEY_ADVICE}`
+  if (timestamp - nowMs > limits.maxFutureMs || nowMs - timestamp > limits.maxPastMs) {
+    const when = timestamp > nowMs ? 'future' : 'past'
+    return `The timestamp ${timestamp} is too far in the ${when}. ${TIMESTAMP_ADVICE}`
+  }
+  let bytes = RECORD_BATCH_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0)
+  for (const header of record.headers ?? [])
+    bytes += header.key.length + (header.value?.length ?? 0)
+  return bytes > limits.maxBytes ? sizeAdvice(value) : undefined
+}
+
+async function settingsOf(client: Client, topic: string): Promise<Setting> {
+  try {
+    const [found] = await describeTopicConfigs(client, [topic], Object.keys(KEYS))
+    if (found!.errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION)
+      return (key) => found!.configs.find(({ name }) => name === key)?.value
+    const defaults = await brokerConfigOf(client, Object.values(KEYS))
+    return (key) => defaults.get(KEYS[key])
+  } catch (error) {
+    // The producer waits for a broker that is unavailable, and reports it.
+    if (error instanceof PeerError || error instanceof ClientError) return () => undefined
+    throw error
+  }
+}

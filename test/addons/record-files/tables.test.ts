@@ -1,0 +1,255 @@
+// A table gives the records of its clean form, or an error whose advice gives them, in a seed, in
+// `samsa produce` and in the console's import.
+import { beforeEach, expect, test } from 'vitest'
+import { ImportFormatError } from '../../../src/addons/record-files/fields.ts'
+import { type RecordForm, withFix } from '../../../src/addons/record-files/form.ts'
+import { fileReader } from '../../../src/addons/record-files/record-file.ts'
+import { ConsoleHarness } from '../console/console-harness.ts'
+import { avro, load, text } from '../seed/harness.ts'
+import { readEveryWay } from './ways-in.ts'
+
+let harness: ConsoleHarness
+
+beforeEach(async () => {
+  harness = await ConsoleHarness.start()
+})
+
+async function read(content: string | Buffer, form: RecordForm = {}) {
+  const ways = await readEveryWay(harness, Buffer.from(content), { format: 'table', ...form }, 11)
+  expect(ways).toEqual({ seed: ways.seed, produce: ways.seed, page: ways.seed })
+  return ways.seed
+}
+
+async function valuesOf(content: string, form: RecordForm = {}) {
+  const { error, records } = await read(content, form)
+  return error ?? records.map(({ value }) => value).join(' ')
+}
+
+/** Returns the values with each of the options that the table's error offers. */
+async function valuesByAdvice(content: string, given: RecordForm = {}) {
+  const form = { format: 'table', ...given } as const
+  let error: unknown
+  try {
+    const reader = fileReader({ name: '', form, maxCharacters: 1e6, warn() {} } as never)
+    error = [...reader(Buffer.from(content), true)].find((each) => each instanceof Error)
+  } catch (thrown) {
+    error = thrown
+  }
+  expect(error).toBeInstanceOf(ImportFormatError)
+  const { fix, otherFix } = error as ImportFormatError
+  const results: string[] = []
+  for (const each of [fix, otherFix])
+    if (each) results.push(await valuesOf(content, withFix(form, each)))
+  return results
+}
+
+const ROWS = [
+  ['id', 'name', 'price', 'at'],
+  ['007', 'René', '12.5', '2020-03-25 14:30'],
+  ['8', 'Zoë €', '4', '2020-04-01 09:00'],
+]
+const SURROUNDINGS = [
+  [[], []],
+  [
+    ['Sales in spring', ''],
+    ['', ''],
+  ],
+  [
+    ['Sales|||', '|||'],
+    ['|||', 'Total||16.5|', 'Made by our shop|||'],
+  ],
+  [Array.from({ length: 70 }, (_, i) => `# Note ${i}, with a "quote`), ['', 'Source: our shop']],
+]
+const ENCODINGS: [RecordForm, (table: string) => Buffer][] = [
+  [{}, (table) => Buffer.from(table)],
+  [{}, (table) => Buffer.from(`\uFEFF${table}`)],
+  [{}, (table) => Buffer.from(`\uFEFF${table}`, 'utf16le')],
+  [{ encoding: 'windows-1252' }, (table) => Buffer.from(table.replace('€', '\x80'), 'latin1')],
+]
+
+test.each([',', ';', '\t', '|'])(
+  'reads one table with the separator %j, in any encoding and among titles and empty rows',
+  async (separator) => {
+    const form = { keyField: 'id', numbers: ['price'], timestampField: 'at' }
+    for (const [above, below] of SURROUNDINGS) {
+      for (const [i, [declared, encode]] of ENCODINGS.entries()) {
+        const [header, first, second] = ROWS.map((row) => row.join('|'))
+        const lines = [...above, header, first, ...(i % 2 ? ['', '|||'] : []), second, ...below]
+        const table = lines.join(['\n', '\r\n', '\r'][i % 3]).replaceAll('|', separator)
+        const { records, error } = await read(encode(table), { ...form, ...declared })
+        expect(error ?? records).toMatchObject([
+          {
+            key: '007',
+            value: '{"id":"007","name":"René","price":12.5,"at":"2020-03-25 14:30"}',
+            timestamp: 1_585_146_600_000,
+          },
+          {
+            key: '8',
+            value: '{"id":"8","name":"Zoë €","price":4,"at":"2020-04-01 09:00"}',
+            timestamp: 1_585_731_600_000,
+          },
+        ])
+      }
+    }
+  },
+)
+
+const CLEAN = '{"a":"x","b":"1"} {"a":"y","b":"2"}'
+
+test.each<[string, RecordForm?]>([
+  ['# one\n# two\n# three\n# four\na,b\nx,1\ny,2'],
+  ['# by Ann, Bob\na,b\nx,1\n# later\ny,2'],
+  ['a,b\n-,---\nx,1\ny,2\n(2 rows)'],
+  ['A,B\nx,1\ny,2', { columns: ['a', 'b'] }],
+  ['Title\n#\nx,1\ny,2', { columns: ['a', 'b'] }],
+  ['a;b\nx;1\ny;2\nSumme;3,00'],
+  ['a,b\nx,1\ny,2\nTotal,3\nSource: us,'],
+  ['a,b\nx,1\ny,2\n\nAll numbers are estimates,'],
+])('reads %j as its clean form', async (content, form) => {
+  expect(await valuesOf(content, form)).toBe(CLEAN)
+})
+
+test.each<[string, RecordForm?]>([
+  ['Report,2024\na,b\nx,1\ny,2'],
+  ['a,b\n,kg\nx,1\ny,2'],
+  ['Site,Height,Zone\nNorth,12,UTC\na,b\nx,1\ny,2\n'],
+  ['Name,Count\nx,1\ny,2', { columns: ['a', 'b'] }],
+  ['a b\nx 1\ny 2'],
+  ['"a" "b"\n"x" 1\n"y" 2'],
+  [`${'A line of text\n'.repeat(3)}More text\na,b\nx,1\ny,2`],
+])('rejects %j, and its first advice gives the clean form', async (content, form) => {
+  expect((await valuesByAdvice(content, form))[0]).toBe(CLEAN)
+})
+
+test.each<[string, RecordForm, string[]]>([
+  [
+    'land,2020\nDE,5',
+    {},
+    [
+      '{"land":"DE","2020":"5"}',
+      '{"column1":"land","column2":"2020"} {"column1":"DE","column2":"5"}',
+    ],
+  ],
+  [
+    'a,true\nb,false',
+    {},
+    [
+      '{"column1":"a","column2":"true"} {"column1":"b","column2":"false"}',
+      '{"a":"b","true":"false"}',
+    ],
+  ],
+  [
+    'T,,North\na,b,c\nx,y,z',
+    {},
+    [
+      '{"a":"x","b":"y","c":"z"}',
+      '{"T":"a","column2":"b","North":"c"} {"T":"x","column2":"y","North":"z"}',
+    ],
+  ],
+  ['a;lat\nx;52.520', { numbers: ['lat'] }, ['{"a":"x","lat":52.520}', '{"a":"x","lat":52520}']],
+  ['a\tn\nx\t1.250\ny\t12,5', { numbers: ['n'] }, ['{"a":"x","n":1250} {"a":"y","n":12.5}']],
+  ['word\nword\nword2', {}, ['{"word":"word"} {"word":"word2"}']],
+])('offers each reading of %j', async (content, form, expected) => {
+  expect(await valuesByAdvice(content, form)).toEqual(expected)
+})
+
+test.each([
+  ['name,land,n\nBP,UK,7\nTotal,France,7', 2],
+  ['name,n\nBP,3\nEni,4\nTotal,9', 3],
+  ['name,n\nBP,3\nTotal,3\nEni,4', 3],
+  ['name,n\nBP,3\nEni,', 2],
+  ['name,n\n\nBP,3\n\nEni,', 2],
+  [',a,b\n0,1,2\n1,3,4', 2],
+  ['#id,name\nDE,Germany\nFR,France', 2],
+  ['color,name\n#f00,red\n#0f0,green', 2],
+  ['# x,y\n1,2\n3,4', 2],
+  ['a,b\nx,NA\ny,1\nz,2\nw,3', 4],
+  ['a,b,c\n1,b,c', 1],
+  ['name\nAnn Lee\nBob Roe', 2],
+])('keeps every row of %j', async (content, count) => {
+  expect((await read(content)).records).toHaveLength(count)
+})
+
+test.each<[string, RecordForm, string]>([
+  ['a,b,c\nx,1,2\ny,2,4\nTotal,3,3', {}, 'only some of its numbers'],
+  ['id,n\n4.00012E+15,a', { keyField: 'id' }, 'a spreadsheet has rounded'],
+  ['id,at\na,', { timestampField: 'at' }, 'has no value'],
+  ['id,at\na,NULL', { timestampField: 'at' }, 'has no value'],
+  ['id,at\na,5/6/2006', { timestampField: 'at' }, 'can start with the day or the month'],
+  ['id,at\na,5/19/06', { timestampField: 'at' }, 'year with four digits'],
+  ['id,at\na,19/5/2006\nb,5/19/2006', { timestampField: 'at' }, 'other dates start with the day'],
+  ['id,at\na,202003051430\nb,202013051430', { timestampField: 'at' }, 'not a valid timestamp'],
+  ['a  b\n1  2\n3  4', {}, 'aligned with spaces'],
+  ['value,timestamp\na,1709649000', { format: 'records' }, 'not look like epoch milliseconds'],
+])('names the cause for %j', async (content, form, cause) => {
+  expect((await read(content, form)).error).toContain(cause)
+})
+
+test('reads null markers, and exponents that are not rounded IDs', async () => {
+  const content = 'id,n\n1E+10,NA\nNA,NULL\n1e+15,\\N\n4,4.00012E+15'
+  expect(await valuesOf(content, { keyField: 'id', numbers: ['n'] })).toBe(
+    '{"id":"1E+10","n":null} {"id":"NA","n":null} {"id":"1e+15","n":null} {"id":"4","n":4.00012E+15}',
+  )
+})
+
+test.each<[string, string, RecordForm?]>([
+  ['202003051430', '2020-03-05T14:30Z'],
+  ['2020030514', '2020-03-05T14:00Z'],
+  ['20200305', '2020-03-05T00:00Z'],
+  ['202003051430', '1976-05-26T23:57:31.430Z', { timestampUnit: 'ms' }],
+  ['5/6/2006 12:05 AM\nb,5/19/2006', '2006-05-06T00:05Z'],
+  ['5/6/2006 1:05:09 pm\nb,19/5/2006', '2006-06-05T13:05:09Z'],
+  ['5/6/2006', '2006-06-05T00:00Z', { dateOrder: 'dmy' }],
+  ['Sun Dec 04 04:47:44 2005', '2005-12-04T04:47:44Z'],
+  ['Sun Dec  4 04:47:44 UTC 2005', '2005-12-04T04:47:44Z'],
+  ['10/Oct/2000:13:55:36 -0700', '2000-10-10T20:55:36Z'],
+])('reads the timestamp %j', async (cells, expected, form) => {
+  const { records, error } = await read(`id,at\na,${cells}`, { timestampField: 'at', ...form })
+  expect(error ?? records[0].timestamp).toBe(Date.parse(expected))
+})
+
+const SCHEMAS = {
+  's.avsc': avro('R', [
+    { name: 'id', type: 'long' },
+    { name: 'at', type: ['null', { type: 'long', logicalType: 'timestamp-millis' }] },
+  ]),
+  's.proto': `syntax = "proto3"; import "google/protobuf/timestamp.proto";
+    message R { int64 id = 1; google.protobuf.Timestamp at = 2; }`,
+  's.json': JSON.stringify({
+    definitions: { id: { type: 'integer' } },
+    properties: {
+      id: { $ref: '#/definitions/id' },
+      at: { type: ['string', 'null'], format: 'date-time' },
+    },
+  }),
+}
+
+test.each(Object.entries(SCHEMAS))(
+  'reads cells for the fields of %s as the options do',
+  async (name, schema) => {
+    const encoded = async (content: string, options = '') => {
+      const manifest = `schemas: {t-value: ${name}}\ntopics: {t: {records: {file: data, format: table, ${options}}}}`
+      const { topics } = await load({ 'seed.yaml': manifest, [name]: schema, data: content })
+      return Buffer.from(topics[0].data.records[0].value)
+    }
+    const clean = await encoded('id,at\n1,2024-09-16T00:00:00Z')
+    if (name === 's.json')
+      expect(text(clean.subarray(5))).toBe('{"id":1,"at":"2024-09-16T00:00:00Z"}')
+    const spellings = [
+      '2024-09-16 00:00:00+00',
+      '2024-09-16 00:00:00 UTC',
+      '2024-09-16',
+      '9/16/2024',
+      '202409160000',
+      '1726444800000',
+    ]
+    for (const time of spellings) {
+      const value = await encoded(`ID,AT\n1,${time}`)
+      expect(value.toString('latin1').replace('+00:00', 'Z')).toBe(clean.toString('latin1'))
+    }
+    expect(await encoded('id,at\n1,NA')).toEqual(await encoded('id,at\n1,'))
+    await expect(encoded('id,at\n1,1726444800')).rejects.toThrow('timestampUnit: s')
+    expect(await encoded('id,at\n1,1726444800', 'timestampUnit: s')).toEqual(clean)
+    await expect(encoded('id,at\n4.00012E+15,')).rejects.toThrow('a spreadsheet has rounded')
+  },
+)
