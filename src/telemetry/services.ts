@@ -25,7 +25,12 @@ export function combineServices(clients: readonly FlowClient[]): FlowNode[] {
 
 function combineClients(parts: readonly FlowClient[]): FlowNode {
   const groups = parts.flatMap(({ group }) => group ?? [])
-  const problems = parts.flatMap((part) => part.problems)
+  // On a service with several groups, "No members" would describe its active groups too.
+  const problems = parts.flatMap(({ group, problems: own }) =>
+    own.map((one) =>
+      one.kind === 'no-members' && groups.length > 1 ? { ...one, title: `Empty: ${group}` } : one,
+    ),
+  )
   return {
     ...parts[0]!,
     ...parts[0]!.service,

@@ -28,11 +28,13 @@ import { describeOverview } from './overview.ts'
 import { copyRecords, produceRecords, writeRecords } from './produce.ts'
 import { generateSample } from './sample.ts'
 import * as records from './records.ts'
+import { registerSchema } from './register-schema.ts'
 import { deleteIdleGroup, planReset, previewReset, reset } from './reset.ts'
 import { searchAll } from './search-all.ts'
 import { search } from './search.ts'
 import { segmentsOf } from './segments.ts'
 import { sendBack } from './send-back.ts'
+import { previewSetting } from './setting-losses.ts'
 import { changeSetting, keysOfTopics, settingsOf } from './settings.ts'
 import { describeSubject, describeVersion, findReferrers, summarizeSubjects } from './subjects.ts'
 import { timelineCalls } from './timeline.ts'
@@ -104,6 +106,7 @@ export const calls: CallTable = {
   abortTransaction: abortOpenTransaction,
   nodes: describeNodes,
   settings: settingsOf,
+  previewSetting,
   changeSetting,
   topicKeys: keysOfTopics,
   addPartitions,
@@ -117,6 +120,7 @@ export const calls: CallTable = {
   subjectSummaries: summarizeSubjects,
   subject: describeSubject,
   subjectVersion: describeVersion,
+  registerSchema,
   referrers: findReferrers,
   schema: describeSchema,
   schemaFile: describeSchemaFile,

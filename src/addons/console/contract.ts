@@ -34,7 +34,9 @@ import type {
 } from './record-contract.ts'
 import type {
   Decoders,
+  NewSchema,
   Referrers,
+  Registered,
   SchemaFile,
   SchemaInfo,
   SchemaName,
@@ -96,6 +98,7 @@ export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   readonly abortTransaction: { request: { transactionalId: string }; response: EmptyBody }
   readonly nodes: { request: EmptyBody; response: NodesInfo }
   readonly settings: { request: SettingsOf; response: readonly Setting[] }
+  readonly previewSetting: { request: SettingChange; response: readonly SettingLoss[] }
   readonly changeSetting: { request: SettingChange; response: EmptyBody }
   readonly topicKeys: { request: EmptyBody; response: readonly TopicKey[] }
   readonly addPartitions: { request: { topic: string; partitions: number }; response: EmptyBody }
@@ -113,6 +116,7 @@ export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   }
   readonly subject: { request: { subject: string }; response: SubjectInfo }
   readonly subjectVersion: { request: VersionName; response: VersionInfo }
+  readonly registerSchema: { request: NewSchema; response: Registered }
   readonly referrers: { request: VersionName; response: Referrers }
   readonly schema: { request: SchemaName; response: SchemaInfo }
   readonly schemaFile: { request: SchemaFile; response: Pick<SchemaInfo, 'messages'> }
@@ -151,7 +155,17 @@ export const MUTATING_CALLS: ReadonlySet<keyof Calls> = new Set<keyof Calls>([
   'deleteAcl',
   'setPassword',
   'deleteUser',
+  'registerSchema',
 ])
+
+/** Returns whether a call changes the cluster. */
+export function isChange(name: keyof Calls): boolean {
+  return MUTATING_CALLS.has(name) && name !== 'parseImport'
+}
+
+/** Ends the error message of a change that got no response. */
+export const UNKNOWN_OUTCOME =
+  'The outcome is unknown. Check whether the change was made before you try again.'
 
 type EmptyBody = Readonly<Record<string, never>>
 
@@ -388,8 +402,7 @@ export interface ResetPlan {
 /** A request to commit exactly the offsets that the preview showed. */
 export interface CommitResetRequest {
   readonly group: string
-  readonly topic: string
-  readonly offsets: Offsets
+  readonly topics: readonly { readonly topic: string; readonly offsets: Offsets }[]
 }
 
 export type Segment = SegmentReport
@@ -534,6 +547,12 @@ export interface SettingChange extends SettingsOf {
   readonly name: string
   /** The new value, or null to remove the override. */
   readonly value: string | null
+}
+
+/** Existing records that a change of a setting would delete. */
+export interface SettingLoss {
+  readonly topic: string
+  readonly message: string
 }
 
 export interface TopicKey {

@@ -4,6 +4,7 @@ import { isError } from '../../../base/built-in-types.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { ClientError, CLOSED_BY_SERVER, isMemoryFull, KafkaError } from '../../client/errors.ts'
 import { PeerError } from '../../net/peer.ts'
+import { UNKNOWN_OUTCOME } from './contract.ts'
 import { InvalidSearch } from '../record-search/invalid-search.ts'
 import { InvalidRecord, InvalidSchema, RegistryError } from '../registry/serde/index.ts'
 
@@ -31,6 +32,16 @@ export function kafkaFailure(
   const reason = message === null || message === '' ? '' : ` ${message.replace(/\.?$/, '.')}`
   const hint = HINTS[name]
   return new ConsoleError(`${what}: ${name}.${reason}${hint === undefined ? '' : ` ${hint}`}`)
+}
+
+/** Rethrows the error of a change. If the connection failed, it may still have been made. */
+export function rethrowForChange(error: unknown): never {
+  const isLost =
+    error instanceof PeerError ||
+    (error instanceof RegistryError && (error.status === 0 || error.status >= 500))
+  if (!isLost) throw error
+  const message = errorMessageOf(error).replace(/\.?$/, '.')
+  throw new ConsoleError(`${message} ${UNKNOWN_OUTCOME}`, 502, error)
 }
 
 const HINTS: Readonly<Record<string, string>> = {

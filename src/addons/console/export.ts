@@ -44,7 +44,7 @@ export async function* exportRecords(
   session: ClusterSession,
   request: ExportRequest,
 ): AsyncGenerator<string> {
-  const { topic, format, since = -Infinity, until = Infinity } = request
+  const { topic, format, since = -Infinity, until = Infinity, fromOffset = 0 } = request
   const isAll = request.text === undefined && request.expression === undefined
   const matcher = isAll ? undefined : matcherFor(request)
   const { isDecoded = false } = request
@@ -59,7 +59,8 @@ export async function* exportRecords(
   const ends = await listOffsets(client, topic, partitions, LATEST)
   session.schemas.checkTopic(topic, client)
   const ranges = partitions.map((partition) => {
-    return { partition, start: starts.get(partition)!, end: ends.get(partition)! }
+    const end = ends.get(partition)!
+    return { partition, start: Math.min(Math.max(starts.get(partition)!, fromOffset), end), end }
   })
   const lineOf = format === 'csv' ? csvLineOf : jsonLineOf
   if (format === 'csv') yield `${request.hasByteOrderMark ? '\uFEFF' : ''}${CSV_HEAD}\n`

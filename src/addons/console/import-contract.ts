@@ -32,7 +32,12 @@ export interface ParsedImport {
   readonly hasMore: boolean
   readonly next: string
   /** The first error in the file, and the options with which the file could probably be read. */
-  readonly failure?: { readonly message: string; readonly fix: RecordForm | undefined }
+  readonly failure?: {
+    readonly message: string
+    readonly fix: RecordForm | undefined
+    /** A second possible reading of an ambiguous file. */
+    readonly otherFix?: RecordForm | undefined
+  }
 }
 
 export interface ImportCalls {

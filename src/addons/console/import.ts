@@ -2,7 +2,7 @@
 // returned records in separate requests.
 import { describeTopicConfigs } from '../../client/configs.ts'
 import { timestampRetentionMs } from '../../client/retention.ts'
-import type { Warn } from '../record-files/entry.ts'
+import { columnsNotice, type Warn } from '../record-files/entry.ts'
 import { negativeTimeMessage, ImportFormatError, withoutLine } from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'
 import { parseForm } from '../record-files/form.ts'
@@ -79,7 +79,8 @@ function chunkParser(
 ): ChunkParser {
   const notices: string[] = []
   const warn: Warn = (message, line) => notices.push(`Line ${line}: ${message}`)
-  const read = fileReader({ ...options, warn })
+  const onColumns = (names: readonly string[]): void => void notices.push(columnsNotice(names))
+  const read = fileReader({ ...options, warn, onColumns })
   let entries: Iterator<FileRecord | ImportFormatError, void> | undefined
   function* nextRecords(): Generator<FileRecord> {
     for (
@@ -109,9 +110,9 @@ function chunkParser(
       return { records, notices: notices.splice(0), hasMore: entries !== undefined }
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
-      const { line, fix } = error
+      const { line, fix, otherFix } = error
       const message = (line === undefined ? '' : `Line ${line}: `) + withoutLine(error.message)
-      return { records: [], notices, hasMore: false, failure: { message, fix } }
+      return { records: [], notices, hasMore: false, failure: { message, fix, otherFix } }
     }
   }
 }

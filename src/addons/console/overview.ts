@@ -16,6 +16,7 @@ import {
   transactionProblems,
 } from './problems.ts'
 import { liveMetadata } from './leaders.ts'
+import { isInternalTopic } from './own-topics.ts'
 import { quorumOf } from './nodes.ts'
 
 const MIN_INTERVAL_MS = 2000
@@ -77,7 +78,7 @@ class ClusterMonitor {
     const quorum = await quorumOf(client)
     const startedAt = clock.monotonic()
     const metadata = await liveMetadata(client, null)
-    const topics = metadata.topics.filter(({ name, isInternal }) => name !== null && !isInternal)
+    const topics = metadata.topics.filter((one) => one.name !== null && !isInternalTopic(one))
     const failures: string[] = []
     // One failed check must not hide the results of the others, especially while a broker is down.
     const failed = (what: string) => (error: unknown) => {

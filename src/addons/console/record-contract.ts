@@ -103,6 +103,8 @@ export interface LiveLine {
   readonly rows: readonly RecordRow[]
   /** The number of new records that were omitted from `rows` because too many arrived at once. */
   readonly skipped: number
+  /** The offsets at which to resume, for the partitions that have new records. */
+  readonly next: Offsets
 }
 
 export interface SearchRequest extends WithDecoders {
@@ -120,6 +122,8 @@ export interface SearchRequest extends WithDecoders {
    */
   readonly since?: number
   readonly until?: number
+  /** Limits the search to the records from this offset on, in each partition. */
+  readonly fromOffset?: number
 }
 
 export interface SearchLine {

@@ -13,6 +13,7 @@ import {
   type PlacedRecord,
   readMerged,
 } from '../../client/index.ts'
+import type { ConsumedRecord } from '../../client/record-view.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type {
   LiveLine,
@@ -199,7 +200,7 @@ export async function* streamLiveRecords(
     const { partitions, leaderless } = await readablePartitions(client, topic, [...wanted.keys()])
     await listOffsets(client, topic, partitions, LATEST)
     // An empty first line tells the page that the stream works, which clears any earlier error.
-    yield { rows: [], skipped: 0 }
+    yield { rows: [], skipped: 0, next: {} }
     const end = new AbortController()
     signal.addEventListener('abort', () => end.abort())
     // End the stream after a while. The page then reconnects, by which time the leaderless
@@ -213,7 +214,7 @@ export async function* streamLiveRecords(
       session.schemas.checkTopic(topic, client)
       // Use a new decoder for each update, so that a registry that was down is tried again.
       const decoding = new RecordDecoder(session.schemas, topic, decoders)
-      const newest = records.slice(-MAX_LIVE_ROWS)
+      const newest = newestOf(records, MAX_LIVE_ROWS)
       const rows = await decoding.complete(() =>
         newest.map((record) => rowOf({ ...record, transaction: null }, decoding)),
       )
@@ -226,9 +227,29 @@ export async function* streamLiveRecords(
       const marked = await currentMarks(unsure, (of) =>
         transactionOutcomes(session, { topic, ...of }),
       )
-      yield { rows: rows.map(marked), skipped: records.length - rows.length }
+      const next = Object.fromEntries(records.map((one) => [one.partition, one.offset + 1]))
+      yield { rows: rows.map(marked), skipped: records.length - rows.length, next }
     }
   })
+}
+
+/**
+ * Returns the `count` newest records in their given order. They are the last ones of each
+ * partition, even if its timestamps are out of order. Partitions share equal timestamps evenly.
+ */
+function newestOf(records: readonly ConsumedRecord[], count: number): readonly ConsumedRecord[] {
+  if (records.length <= count) return records
+  const lastOffsets = new Map(records.map(({ partition, offset }) => [partition, offset]))
+  const times = new Map<number, number>()
+  const ranked = records.map((record) => {
+    const { partition, offset, timestamp } = record
+    const time = Math.max(timestamp, times.get(partition) ?? timestamp)
+    times.set(partition, time)
+    return { record, time, fromEnd: lastOffsets.get(partition)! - offset }
+  })
+  ranked.sort((one, other) => other.time - one.time || one.fromEnd - other.fromEnd)
+  const kept = new Set(ranked.slice(0, count).map(({ record }) => record))
+  return records.filter((record) => kept.has(record))
 }
 
 export function mapOf(offsets: Offsets): Map<number, number> {

@@ -66,11 +66,11 @@ export async function previewReset(
 
 export async function reset(
   session: ClusterSession,
-  { group, topic, offsets }: CommitResetRequest,
+  { group, topics }: CommitResetRequest,
 ): Promise<void> {
   const client = await session.client()
   const { type } = await requireIdleGroup(session, group)
-  const places = new Map([[topic, mapOf(offsets)]])
+  const places = new Map(topics.map(({ topic, offsets }) => [topic, mapOf(offsets)]))
   await (type === 'share' ? alterShareGroupOffsets : commitOffsets)(client, group, places)
 }
 

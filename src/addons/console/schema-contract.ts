@@ -80,6 +80,18 @@ export interface VersionInfo extends SubjectSummary {
   readonly references: readonly (VersionName & { readonly name: string })[]
 }
 
+export interface NewSchema extends Pick<VersionInfo, 'type' | 'text' | 'references'> {
+  readonly subject: string
+}
+
+export interface Registered {
+  readonly id: number
+  /** Null if the registry did not report it. */
+  readonly version: number | null
+  /** False if the subject already had this schema. */
+  readonly isNew: boolean
+}
+
 export interface SubjectInfo {
   /** The versions that are not deleted, in ascending order. */
   readonly versions: readonly number[]

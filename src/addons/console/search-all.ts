@@ -4,6 +4,7 @@ import type { ClusterSession } from './cluster-session.ts'
 import type { SearchAllLine, SearchAllRequest, TopicRow } from './contract.ts'
 import { matcherFor } from './matcher.ts'
 import { insertNewest, MAX_SEARCH_RESULTS } from './order.ts'
+import { isInternalTopic } from './own-topics.ts'
 import type { SearchJob } from './search.ts'
 import { liveMetadata } from './leaders.ts'
 
@@ -44,7 +45,7 @@ export async function* searchAll(
 
 /** Creates a job for each topic that has records, with the offsets that it has now. */
 async function planSearch(client: Client, { decoders, ...criteria }: SearchAllRequest) {
-  const topics = (await liveMetadata(client, null)).topics.filter(({ isInternal }) => !isInternal)
+  const topics = (await liveMetadata(client, null)).topics.filter((one) => !isInternalTopic(one))
   const [starts, ends] = await Promise.all([
     topicOffsets(client, topics, EARLIEST),
     topicOffsets(client, topics, LATEST),

@@ -51,7 +51,7 @@ export async function* search(
   // Reject an invalid expression before starting any work.
   matcherFor(request)
   const client = await session.client()
-  const { topic, since } = request
+  const { topic, since, fromOffset = 0 } = request
   const { partitions, leaderless } = await readablePartitions(client, topic, request.partitions)
   const [starts, ends] = await Promise.all([
     listOffsets(client, topic, partitions, since ?? EARLIEST),
@@ -60,7 +60,7 @@ export async function* search(
   const ranges = partitions.map((partition) => {
     const start = starts.get(partition)!
     const end = ends.get(partition)!
-    return { partition, start: start < 0 ? end : start, end }
+    return { partition, start: start < 0 ? end : Math.min(Math.max(start, fromOffset), end), end }
   })
   yield* session.options.startSearch({ ...request, ranges, leaderless }, signal)
 }

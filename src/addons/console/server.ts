@@ -14,10 +14,10 @@ import {
 import { mayBeJson, crossOriginError } from '../../net/cross-origin.ts'
 import { addressOf, ClusterSession, type ConsoleOptions } from './cluster-session.ts'
 import { calls } from './calls.ts'
-import { type Calls, MUTATING_CALLS } from './contract.ts'
+import { type Calls, isChange, MUTATING_CALLS } from './contract.ts'
 import { exportRecords } from './export.ts'
 import { METRICS_TYPE, metricsText } from './metrics.ts'
-import { ConsoleError, errorMessageOf, statusOf } from './errors.ts'
+import { ConsoleError, errorMessageOf, rethrowForChange, statusOf } from './errors.ts'
 import { otherClusterProblem } from '../../client/advertised.ts'
 
 const FILES: Readonly<Record<string, string>> = {
@@ -170,7 +170,8 @@ async function handleApiCall(
   const result = call(session, requested, signal)
   if (Symbol.asyncIterator in result) await streamLines(response, result, signal)
   else {
-    const text = JSON.stringify((await result) ?? {})
+    const value = await (isChange(name as keyof Calls) ? result.catch(rethrowForChange) : result)
+    const text = JSON.stringify(value ?? {})
     response.writeHead(200, { ...HEADERS, 'content-type': 'application/json' })
     response.end(text)
   }
@@ -194,6 +195,7 @@ async function download(
     ...optionalField('text', query.get('text')),
     ...optionalField('expression', query.get('expression')),
     ...optionalField('zone', query.get('zone')),
+    ...optionalField('fromOffset', numberIn(query.get('fromOffset'))),
     ...optionalField('since', numberIn(query.get('since'))),
     ...optionalField('until', numberIn(query.get('until'))),
   })

@@ -1,6 +1,6 @@
 // Describes the subjects of a schema registry for the Schemas page. Schemas are not parsed, so the
 // page also shows schemas that Samsa cannot decode records with. The page works with any
-// Confluent-compatible registry, and never changes it.
+// Confluent-compatible registry.
 import {
   contextPrefixOf,
   inContextOf,
@@ -124,7 +124,7 @@ function listedName(referrer: string, subject: string): string {
  * Returns null if the registry rejected a request, because the item is gone, the user is not
  * authorized or the endpoint is not implemented. Rethrows other errors.
  */
-function nullIfRejected(error: unknown): null {
+export function nullIfRejected(error: unknown): null {
   if (!(error instanceof RegistryError)) throw error
   if ((error.status >= 400 && error.status < 500) || error.status === 501) return null
   throw error

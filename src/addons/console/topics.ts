@@ -21,6 +21,7 @@ import type { ClusterSession } from './cluster-session.ts'
 import type { NewTopic, TopicEntry, TopicInfo, TopicStatsResponse } from './contract.ts'
 import { liveMetadata, readablePartitions, noLeaderError } from './leaders.ts'
 import { ConsoleError, kafkaFailure } from './errors.ts'
+import { isInternalTopic } from './own-topics.ts'
 
 export async function listTopics(session: ClusterSession): Promise<TopicEntry[]> {
   const client = await session.client()
@@ -34,7 +35,7 @@ export async function listTopics(session: ClusterSession): Promise<TopicEntry[]>
         partitions.map(({ replicaNodes }) => replicaNodes.length),
         0,
       ),
-      isInternal,
+      isInternal: isInternalTopic({ name, isInternal }),
       leaderless: partitions.filter(({ leaderId }) => leaderId < 0).length,
       behind: partitions.filter((each) => each.isrNodes.length < each.replicaNodes.length).length,
     }))
@@ -79,7 +80,7 @@ function sumOf(offsets: ReadonlyMap<number, number> | undefined): number | null 
  * Returns the total size of all replicas by topic and partition. Brokers that do not respond are
  * omitted.
  */
-async function sizesOf(
+export async function sizesOf(
   client: Client,
   topics: readonly TopicMetadata[],
 ): Promise<Map<string, Map<number, number>>> {
@@ -145,7 +146,7 @@ export async function describeTopic(
   return {
     name,
     id: topic.topicId,
-    isInternal: topic.isInternal,
+    isInternal: isInternalTopic(topic),
     partitions: topic.partitions
       .map((partition) => ({
         partition: partition.partitionIndex,

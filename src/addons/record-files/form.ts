@@ -61,6 +61,10 @@ const APPLIES_TO: Readonly<Record<FormOption, readonly Format[]>> = {
   encoding: FORMATS.filter((format) => format !== 'avro'),
 }
 
+export function appliesTo(option: FormOption, format: Format): boolean {
+  return APPLIES_TO[option].includes(format)
+}
+
 export const FORM_OPTIONS = Object.keys(APPLIES_TO) as readonly FormOption[]
 export const LIST_OPTIONS: readonly FormOption[] = ['numbers', 'booleans', 'columns']
 

@@ -2,6 +2,8 @@
 // a local server responds between the two clicks, and the second one then repeats the action, or
 // lands on whatever has replaced the button.
 
+const BUTTONS = 'button:not([data-repeats]), a[download]'
+
 /**
  * Drops the later clicks of a series that began on a button, in the whole page. A button that
  * people press in quick succession, such as "Next", opts out with the attribute `data-repeats`.
@@ -11,7 +13,7 @@ export function ignoreDoubleClicks(): void {
   const filter = (event: MouseEvent): void => {
     // `detail` is the click's number in its series, and 0 if the keyboard caused the click.
     if (event.detail === 1) {
-      beganOnButton = (event.target as Element).closest('button:not([data-repeats])') !== null
+      beganOnButton = (event.target as Element).closest(BUTTONS) !== null
     } else if (event.detail > 1 && beganOnButton) {
       event.preventDefault()
       event.stopImmediatePropagation()

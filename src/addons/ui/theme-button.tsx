@@ -23,6 +23,7 @@ export function ThemeButton({ labels }: { readonly labels?: Readonly<Record<Them
       class="button plain icon"
       aria-label={label}
       title={label}
+      data-repeats
       onClick={change}
     >
       {sign}

@@ -71,7 +71,7 @@ test('a new password replaces all old credentials, and ACLs are null without an 
 
 test('the calls that --read-only rejects are exactly those whose names imply a change or an import', () => {
   const changing = Object.keys(calls).filter((name) => {
-    return /^(create|delete|empty|copy|add|set(?!tings)|change|abort|reset|write|produce|send|parseImport)/.test(
+    return /^(create|delete|empty|copy|add|set(?!tings)|change|abort|reset|write|produce|send|register|parseImport)/.test(
       name,
     )
   })

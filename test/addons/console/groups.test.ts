@@ -23,7 +23,10 @@ test('resets the offsets of an empty group, but not of a group with members', as
   const wish = { topic: 't', partitions: [0], target: { to: 'latest' as const } }
   const [change] = await bench.sendRequest('previewReset', { group: 'idle', ...wish })
   expect(change).toMatchObject({ partition: 0, before: 0 })
-  await bench.sendRequest('reset', { group: 'idle', topic: 't', offsets: { 0: change!.after } })
+  await bench.sendRequest('reset', {
+    group: 'idle',
+    topics: [{ topic: 't', offsets: { 0: change!.after } }],
+  })
   const { offsets, epoch, members } = await bench.sendRequest('group', { group: 'idle' })
   expect(offsets[0]).toMatchObject({ partition: 0, committed: change!.after, lag: 0, member: null })
   expect(offsets.slice(1)).toMatchObject([{ partition: 1, committed: null, lag: null }])
@@ -72,7 +75,7 @@ test('the lag of a share group is unknown until a record is acknowledged', async
   expect(await bench.sendRequest('groupsOfTopic', { topic: 't' })).toEqual([])
   await beat(-1, null)
   const offsets = { 0: 0 }
-  await bench.sendRequest('reset', { group: 'workers', topic: 't', offsets })
+  await bench.sendRequest('reset', { group: 'workers', topics: [{ topic: 't', offsets }] })
   const { lag } = await bench.sendRequest('group', { group: 'workers' })
   expect(lag).toBeGreaterThan(0)
   expect(await bench.sendRequest('groupsOfTopic', { topic: 't' })).toMatchObject([
@@ -108,7 +111,7 @@ test('a disconnected member survives the preview of a reset, but not the reset',
   const members = async () => (await bench.sendRequest('group', { group: 'busy' })).members
   expect(await bench.sendRequest('previewReset', wish)).toHaveLength(1)
   expect(await members()).toHaveLength(1)
-  await bench.sendRequest('reset', { group: 'busy', topic: 't', offsets: { 0: 0 } })
+  await bench.sendRequest('reset', { group: 'busy', topics: [{ topic: 't', offsets: { 0: 0 } }] })
   expect(await members()).toEqual([])
   await bench.broker.stop()
 })

@@ -179,7 +179,7 @@ fullTest('an import that is resumed after repeated failures writes each record o
 })
 
 test('reports the oldest timestamp before the import, and can discard timestamps', async () => {
-  const file = fileOf('x.csv', 'value,timestamp\na,1766275200\nb,\nc,1766275200000')
+  const file = fileOf('x.csv', 'value,timestamp,offset\na,1766275200,0\nb,,1\nc,1766275200000,2')
   const found = await summarizeFile(file, signal)
   expect(found.oldest).toBe(1_766_275_200)
   const times = []

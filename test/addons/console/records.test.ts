@@ -265,3 +265,41 @@ test('a copy hashes keys again only if the partition count differs', async () =>
   expect(await placesIn('same')).toEqual({ anna: 1, ben: 1, clara: 1, dan: 1 })
   expect(await placesIn('wide')).toEqual(await placesIn('direct'))
 })
+
+test.each([
+  ['rising', (n: number) => n],
+  ['equal', () => 0],
+  ['falling', (n: number) => -n],
+])('a live burst with %s timestamps keeps the end of each partition', async (_, timeOf) => {
+  const bench = await ConsoleHarness.start()
+  await bench.create('t', 3)
+  const now = bench.broker.clock.now()
+  const burst = Array.from({ length: 3600 }, (__, n) =>
+    record(`${n}`, { partition: n % 3, timestamp: now + timeOf(n < 3 ? 0 : n) }),
+  )
+  await bench.produce('t', burst)
+  const request = { topic: 't', from: { 0: 0, 1: 0, 2: 0 } }
+  const live = streamLiveRecords(bench.around, request, new AbortController().signal)
+  await bench.run(live.next())
+  const { rows, skipped, next } = (await bench.run(live.next())).value
+  await bench.run(live.return(undefined))
+  expect([rows.length, skipped, next]).toEqual([2000, 1600, { 0: 1200, 1: 1200, 2: 1200 }])
+  expect(Math.min(...rows.map(({ offset }) => offset))).toBe(533)
+})
+
+test('an export and a search start at an offset, which may be outside the log', async () => {
+  const bench = await ConsoleHarness.start()
+  await bench.create('t', 1)
+  await bench.produce('t', [record('a0'), record('a1'), record('a2')])
+  for (const [fromOffset, expected] of [
+    [1, ['a1', 'a2']],
+    [9, []],
+  ] as const) {
+    const request = { topic: 't', partitions: [0], fromOffset }
+    const file = exportRecords(bench.around, { ...request, format: 'jsonl' })
+    expect(((await bench.run(file.next())).value ?? '').match(/a\d/g) ?? []).toEqual(expected)
+    await bench.run(file.return(undefined))
+    const lines = await bench.lines('search', { ...request, text: 'a' })
+    expect(textsOf(lines.flatMap(({ rows }) => rows)).sort()).toEqual(expected)
+  }
+})

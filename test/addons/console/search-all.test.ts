@@ -3,6 +3,8 @@ import { insertNewest, MAX_SEARCH_RESULTS } from '../../../src/addons/console/or
 import type { SearchAllLine, TopicRow } from '../../../src/addons/console/contract.ts'
 import { traceIdOf } from '../../../src/addons/console/page/records/trace-id.ts'
 import { searchAll } from '../../../src/addons/console/search-all.ts'
+import { lossWarning } from '../../../src/addons/console/own-topics.ts'
+import { RETAINED_TOPIC, SESSIONS_TOPIC } from '../../../src/addons/mqtt/own-topics.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
 
 async function shop() {
@@ -70,4 +72,18 @@ test('reads the trace ID of a valid traceparent only', () => {
   expect(traceIdOf(`00-${id}-00f067aa0ba902b7-01`)).toBe(id)
   expect(traceIdOf(`00-${'0'.repeat(32)}-00f067aa0ba902b7-01`)).toBeUndefined()
   expect(traceIdOf('order-7')).toBeUndefined()
+})
+
+test("hides the add-ons' topics from the list and the search, but not a changelog", async () => {
+  const bench = await ConsoleHarness.start()
+  const own = ['_schemas', SESSIONS_TOPIC, RETAINED_TOPIC]
+  for (const topic of [...own, 'app-counts-changelog']) {
+    await bench.create(topic, 1)
+    await bench.produce(topic, [record('found')])
+    expect(lossWarning(topic)).toMatch(/will lose/)
+  }
+  const listed = (await bench.sendRequest('topics', {})).filter(({ isInternal }) => !isInternal)
+  expect(listed.map(({ name }) => name)).toEqual(['app-counts-changelog'])
+  expect((await bench.lines('searchAll', { text: 'found' })).at(-1)!.found).toBe(1)
+  expect(lossWarning('orders')).toBeUndefined()
 })

@@ -113,3 +113,37 @@ test('indents a schema without changing its numbers or the order of its properti
     '{\n  "b": { "default": 9007199254740993 },\n  "1": [1.0, "x"],\n  "c": {}\n}',
   )
 })
+
+const newSchema = ({ schema }: { schema: string }, more = {}) => {
+  return { subject: 'a/b', type: 'AVRO', text: schema, references: [], ...more }
+}
+
+test('registers a subject and a version, and says why it registers nothing', async () => {
+  const { harness } = await start()
+  const send = (schema) => harness.sendRequest('registerSchema', newSchema(schema))
+  expect(await send(avro('id'))).toEqual({ id: 1, version: 1, isNew: true })
+  expect(await send(avro('id', withDefault('note')))).toEqual({ id: 2, version: 2, isNew: true })
+  expect(await send(avro('id'))).toEqual({ id: 1, version: 1, isNew: false })
+  await expect(send(avro('id', 'city'))).rejects.toMatchObject({
+    status: 409,
+    message: expect.stringMatching(/^The schema was not registered.*BACKWARD.*city/),
+  })
+  await expect(send({ schema: '{' })).rejects.toMatchObject({ status: 422 })
+  expect((await harness.sendRequest('subject', { subject: 'a/b' })).versions).toEqual([1, 2])
+})
+
+test('registers references, and finds the subject of a Protobuf import', async () => {
+  const { harness, register } = await start()
+  const send = (schema) => harness.sendRequest('registerSchema', schema)
+  await register('money', MONEY)
+  await send(newSchema(PRICED, { references: PRICED.references }))
+  const proto = (subject: string, schema: string) =>
+    send(newSchema({ schema: `syntax = "proto3"; ${schema}` }, { subject, type: 'PROTOBUF' }))
+  await proto('city.proto', 'message City {}')
+  await proto('trips', 'import "city.proto"; message Trip { City to = 1; }')
+  const { references } = await harness.sendRequest('subjectVersion', {
+    subject: 'trips',
+    version: 1,
+  })
+  expect(references).toEqual([{ name: 'city.proto', subject: 'city.proto', version: 1 }])
+})

@@ -2,6 +2,8 @@
 // written.
 import { expect, test } from 'vitest'
 import { rowOf } from '../../../src/addons/console/previews.ts'
+import { rethrowForChange } from '../../../src/addons/console/errors.ts'
+import { RegistryError } from '../../../src/addons/registry/serde/index.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
 
 function draft(text: string, more = {}) {
@@ -86,4 +88,11 @@ test('marks a row whose header list is truncated', () => {
     return rowOf({ ...place, sequence: -1, key: null, value: null, headers })
   }
   expect([row(50).hasMoreHeaders, row(51).hasMoreHeaders]).toEqual([undefined, true])
+})
+
+test('reports an unknown outcome only for a change that got no response', () => {
+  const unreachable = new RegistryError('Cannot reach the schema registry: timed out', 0)
+  expect(() => rethrowForChange(unreachable)).toThrow('timed out. The outcome is unknown.')
+  const rejected = new RegistryError('The schema is incompatible.', 409)
+  expect(() => rethrowForChange(rejected)).toThrow(/^The schema is incompatible\.$/)
 })

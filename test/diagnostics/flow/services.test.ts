@@ -1,5 +1,6 @@
 // Tests the flow report when the processes behind the connections are known.
 import { beforeEach, describe, expect, test } from 'vitest'
+import { groupProblems } from '../../../src/diagnostics/flow/report/problems.ts'
 import { combineServices } from '../../../src/telemetry/services.ts'
 import { append, read } from '../../support/requests.ts'
 import { type Consumer, Watched } from './watched.ts'
@@ -144,4 +145,19 @@ describe('a new connection that fetches before its process is known', () => {
     expect(await broker.edges()).toContain('orders > carts: 1')
     expect(await nodes()).toContain('orders:3 > audit > ')
   })
+})
+
+test('names the empty group of a service that also has an active one', async () => {
+  await inProcess(BILLING, () => broker.consumer('invoices', { clientId: 'billing' }))
+  const [active] = (await broker.flow()).clients
+  const empty = { ...active!, id: 'other', group: 'audit', members: [], isConnected: false }
+  const problems = groupProblems({ ...empty, reads: [{ ...active!.reads[0]!, lag: 3 }] })
+  const titles = (clients) => combineServices(clients)[0]!.problems.map(({ title }) => title)
+  expect(titles([{ ...empty, problems }])).toEqual(['No members'])
+  expect(
+    titles([
+      { ...active, problems: [] },
+      { ...empty, problems },
+    ]),
+  ).toEqual(['Empty: audit'])
 })

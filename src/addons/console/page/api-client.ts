@@ -1,6 +1,12 @@
 // The page's API client, for single responses and for streams of lines. An error response is thrown
 // as an Error with the server's message.
-import type { ResponseOf, Calls, LineOf, ErrorResponse } from '../contract.ts'
+import {
+  type ResponseOf,
+  type Calls,
+  type LineOf,
+  type ErrorResponse,
+  isChange,
+} from '../contract.ts'
 import { ROOT } from './routing.ts'
 import { NoResponseError } from './no-response.ts'
 
@@ -15,9 +21,7 @@ export async function callApi<Name extends UnaryCall>(
   signal?: AbortSignal,
 ): Promise<ResponseOf<Name>> {
   const response = await send(name, requested, signal)
-  return (await response.json().catch((cause: unknown) => {
-    throw new NoResponseError(cause)
-  })) as ResponseOf<Name>
+  return (await response.json().catch(noResponseTo(name))) as ResponseOf<Name>
 }
 
 /**
@@ -35,7 +39,7 @@ export async function listen<Name extends StreamingCall>(
     const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader()
     let rest = ''
     for (;;) {
-      const { value, done } = await reader.read()
+      const { value, done } = await reader.read().catch(noResponseTo(name))
       if (done) return
       const lines = (rest + value).split('\n')
       rest = lines.pop()!
@@ -52,7 +56,11 @@ export async function listen<Name extends StreamingCall>(
   }
 }
 
-async function send(name: string, requested: unknown, signal?: AbortSignal): Promise<Response> {
+async function send(
+  name: keyof Calls,
+  requested: unknown,
+  signal?: AbortSignal,
+): Promise<Response> {
   let response
   try {
     response = await fetch(`${name === 'clusters' ? '' : ROOT}/api/${name}`, {
@@ -63,10 +71,17 @@ async function send(name: string, requested: unknown, signal?: AbortSignal): Pro
     })
   } catch (error) {
     if (signal?.aborted === true) throw error
-    throw new NoResponseError(error)
+    return noResponseTo(name)(error)
   }
   if (response.ok) return response
-  throw new Error(((await response.json()) as ErrorResponse).error)
+  // A body that is not JSON comes from a proxy, which may have forwarded the request.
+  throw new Error(((await response.json().catch(noResponseTo(name))) as ErrorResponse).error)
+}
+
+function noResponseTo(name: keyof Calls): (cause: unknown) => never {
+  return (cause) => {
+    throw new NoResponseError(cause, isChange(name))
+  }
 }
 
 export function errorMessageOf(error: unknown): string {

@@ -70,8 +70,9 @@ export function useShortcuts(keys: Readonly<Record<string, (event: KeyboardEvent
   useLayoutEffect(() => {
     const press = (event: KeyboardEvent): void => {
       if (event.metaKey || event.ctrlKey || event.altKey || event.defaultPrevented) return
-      const isTyping = (event.target as Element | null)?.closest('input, textarea, select, dialog')
-      if (isTyping) return
+      const isTyping = (event.target as Element | null)?.closest('input, textarea, select')
+      // The focus leaves a dialog when its button is disabled, so the event's target is no guide.
+      if (isTyping || document.querySelector('dialog') !== null) return
       const act = Object.hasOwn(latest.current, event.key) ? latest.current[event.key] : undefined
       if (act === undefined) return
       event.preventDefault()

@@ -1,8 +1,9 @@
 // The entry point of the console's page. It renders the navigation and the view for the current
 // URL.
 import { render } from 'preact'
-import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Beetle } from '../../ui/beetle.tsx'
+import { ignoreDoubleClicks } from '../../ui/double-click.ts'
 import { ThemeButton } from '../../ui/theme-button.tsx'
 import { chosenTheme, showTheme } from '../../ui/theme.ts'
 import '../../ui/theme.css'
@@ -20,6 +21,8 @@ import { Finder } from './finder.tsx'
 import { viewAt, VIEWS } from './views.tsx'
 
 const POLL_INTERVAL_MS = 5000
+/** How long `g` waits for the second key of a shortcut. */
+const PREFIX_MS = 2000
 
 function Console() {
   const current = useRoute()
@@ -28,7 +31,6 @@ function Console() {
   const banner = cluster.error ?? (cluster.last && outageOf(cluster.last))
   const [isFinding, setIsFinding] = useState(false)
   const [isHelping, setIsHelping] = useState(false)
-  const [isLeading, setIsLeading] = useState(false)
   useLayoutEffect(() => {
     const find = (event: KeyboardEvent): void => {
       if (event.key !== 'k' || !(event.metaKey || event.ctrlKey)) return
@@ -38,26 +40,8 @@ function Console() {
     addEventListener('keydown', find)
     return () => removeEventListener('keydown', find)
   }, [])
-  const toViews = VIEWS.map(({ key, path }) => [key, () => navigate(pathTo(path))] as const)
-  useShortcuts({
-    '?': () => setIsHelping(true),
-    g: () => {
-      // The shortcut `g g` opens the Groups page.
-      if (isLeading) navigate(pathTo('groups'))
-      setIsLeading(!isLeading)
-    },
-    ...(isLeading
-      ? Object.fromEntries(
-          toViews.map(([key, open]) => [
-            key,
-            () => {
-              setIsLeading(false)
-              open()
-            },
-          ]),
-        )
-      : {}),
-  })
+  useShortcuts({ '?': () => setIsHelping(true) })
+  useGoToShortcuts()
   useEffect(() => {
     const name = current.query.get('group') ?? current.query.get('subject') ?? current.words[1]
     document.title = `${name ?? view.title} · ${CLUSTER ?? 'Samsa'}`
@@ -86,6 +70,18 @@ function Console() {
       </div>
     </ClusterContext.Provider>
   )
+}
+
+/** Opens a view when `g` is followed by the view's key. */
+function useGoToShortcuts(): void {
+  const prefixAt = useRef(-Infinity)
+  const press = ({ key }: KeyboardEvent): void => {
+    const isPrefixed = Date.now() - prefixAt.current < PREFIX_MS
+    const view = isPrefixed ? VIEWS.find((each) => each.key === key) : undefined
+    prefixAt.current = view === undefined && key === 'g' ? Date.now() : -Infinity
+    if (view !== undefined) navigate(pathTo(view.path))
+  }
+  useShortcuts(Object.fromEntries(VIEWS.map(({ key }) => [key, press])))
 }
 
 function outageOf({ brokers, silent, isQuorumLost }: ClusterInfo): string {
@@ -205,4 +201,5 @@ function Keys({ onClose }: { readonly onClose: () => void }) {
 }
 
 showTheme(chosenTheme())
+ignoreDoubleClicks()
 render(<Console />, document.getElementById('page')!)

@@ -39,11 +39,21 @@ function decodeSegment(word: string): string {
   }
 }
 
+let isFromHistory = false
+
+/** Returns whether the Back or Forward button has led to the current URL. */
+export function isRevisit(): boolean {
+  return isFromHistory
+}
+
 /** Returns the current route, and rerenders the component when it changes. */
 export function useRoute(): Route {
   const [current, setCurrent] = useState(currentRoute)
   useEffect(() => {
-    const look = (): void => setCurrent(currentRoute())
+    const look = ({ type }: Event): void => {
+      isFromHistory = type === 'popstate'
+      setCurrent(currentRoute())
+    }
     addEventListener('popstate', look)
     addEventListener(NAVIGATED, look)
     return () => {

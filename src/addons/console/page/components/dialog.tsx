@@ -41,6 +41,8 @@ export function Dialog({ title, onClose, children, isWide = false }: DialogProps
 interface ConfirmProps {
   readonly title: string
   readonly text: string
+  /** A consequence that the user may not expect. */
+  readonly warning?: string | undefined
   readonly action: string
   /** The name that the user must type to confirm an irreversible action. */
   readonly name?: string
@@ -48,7 +50,7 @@ interface ConfirmProps {
   readonly run: () => Promise<unknown>
 }
 
-export function Confirm({ title, text, action, name, onClose, run }: ConfirmProps) {
+export function Confirm({ title, text, warning, action, name, onClose, run }: ConfirmProps) {
   const [typed, setTyped] = useState('')
   const { isBusy, error, start } = useAction(async () => {
     await run()
@@ -64,6 +66,7 @@ export function Confirm({ title, text, action, name, onClose, run }: ConfirmProp
         }}
       >
         <p>{text}</p>
+        {warning === undefined ? null : <p class="notice warn">{warning}</p>}
         {name === undefined ? null : (
           <label class="stacked">
             <span>

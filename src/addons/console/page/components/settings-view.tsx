@@ -4,7 +4,9 @@ import type { Setting, SettingsOf, SettingSource } from '../../contract.ts'
 import { updateQuery } from '../routing.ts'
 import { callApi } from '../api-client.ts'
 import { useCanChange } from '../cluster.ts'
-import { Dialog, Failure, useAction } from './dialog.tsx'
+import { Failure } from './dialog.tsx'
+import { renderInlineCode } from './inline-code.tsx'
+import { SettingDialog } from './setting-dialog.tsx'
 import { FilterField } from './filter-field.tsx'
 import { humanizeSetting } from '../format.ts'
 import { usePolled } from '../hooks.ts'
@@ -69,7 +71,7 @@ export function SettingsView({ of, query }: SettingsProps) {
         ))}
       </div>
       {changed === undefined ? null : (
-        <ChangeDialog
+        <SettingDialog
           of={of}
           setting={changed}
           onClose={() => {
@@ -123,74 +125,7 @@ function SettingRow({ setting, edit }: SettingRowProps) {
   )
 }
 
-/** Renders text between backticks as code. */
-export function renderInlineCode(text: string) {
-  return text.split('`').map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))
-}
-
 function valueText({ value, isSecret }: Setting): string {
   if (isSecret) return '(secret)'
   return value === null || value === '' ? '–' : value
-}
-
-interface ChangeProps {
-  readonly of: SettingsOf
-  readonly setting: Setting
-  readonly onClose: () => void
-}
-
-function ChangeDialog({ of, setting, onClose }: ChangeProps) {
-  const { name, value, isSecret, inherited, source, documentation } = setting
-  const [text, setText] = useState(isSecret ? '' : (value ?? ''))
-  const [isForAll, setIsForAll] = useState(source !== 'node')
-  const isOfNode = of.topic === undefined
-  const place = isOfNode && isForAll ? {} : of
-  const isSetHere = source === (isOfNode ? (isForAll ? 'cluster' : 'node') : 'topic')
-  const { isBusy, error, start } = useAction(async (to: string | null) => {
-    await callApi('changeSetting', { ...place, name, value: to })
-    onClose()
-  })
-  return (
-    <Dialog title={name} onClose={onClose}>
-      <form
-        onSubmit={(event) => {
-          event.preventDefault()
-          start(text)
-        }}
-      >
-        <p class="faint">{renderInlineCode(documentation)}</p>
-        <label class="stacked">
-          <span>Value</span>
-          <input
-            class="field mono"
-            autofocus
-            spellcheck={false}
-            value={text}
-            onInput={(event) => setText(event.currentTarget.value)}
-          />
-        </label>
-        {isOfNode ? (
-          <label class="check">
-            <input type="checkbox" checked={isForAll} onChange={() => setIsForAll(!isForAll)} />
-            Apply to all nodes
-          </label>
-        ) : null}
-        <Failure error={error} />
-        <footer>
-          {isSetHere ? (
-            <button type="button" class="button" disabled={isBusy} onClick={() => start(null)}>
-              Reset to {inherited ?? 'default'}
-            </button>
-          ) : null}
-          <span class="grow" />
-          <button type="button" class="button" onClick={onClose}>
-            Cancel
-          </button>
-          <button class="button main" disabled={isBusy || (text === value && !isSecret)}>
-            Save
-          </button>
-        </footer>
-      </form>
-    </Dialog>
-  )
 }

@@ -92,13 +92,21 @@ function Lag({ facts: { lag, unknownLags, type, offsets } }: { readonly facts: G
   const isUnknown = lag === null
   const isLed = offsets.every(({ end, isDeleted }) => end !== null || isDeleted)
   const first = type === 'share' ? 'a record is acknowledged' : 'an offset is committed'
+  const uncommitted = offsets
+    .filter((row) => isLed && row.lag === null)
+    .reduce((sum, { start, end }) => sum + (end ?? 0) - (start ?? 0), 0)
   const until = isLed ? first : 'its partitions have a leader'
   return (
     <p>
-      <strong>{isUnknown ? '–' : count(lag)}</strong> <Term name="lag" />
+      <strong>{isUnknown ? '–' : `${unknownLags > 0 ? '≥ ' : ''}${count(lag)}`}</strong>{' '}
+      <Term name="lag" />
       {isUnknown ? <span class="faint"> unknown until {until}</span> : null}
       {isUnknown || unknownLags === 0 ? null : (
-        <span class="faint"> (excluding {plural(unknownLags, 'partition')} with unknown lag)</span>
+        <span class="warned">
+          {' '}
+          (excluding {plural(unknownLags, 'partition')} with unknown lag
+          {uncommitted > 0 ? `: up to ${plural(uncommitted, 'more record')}` : ''})
+        </span>
       )}
     </p>
   )

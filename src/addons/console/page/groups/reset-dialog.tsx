@@ -1,7 +1,7 @@
 // The dialog for resetting a group's offsets. It previews the change for each partition and then
 // commits exactly those offsets.
 import { useState } from 'preact/hooks'
-import type { GroupInfo, OffsetChange, ResetPlan, ResetTarget } from '../../contract.ts'
+import type { GroupInfo, ResetPlan, ResetTarget } from '../../contract.ts'
 import { callApi } from '../api-client.ts'
 import { Dialog, Failure, useAction } from '../components/dialog.tsx'
 import { count, localTime, partitionNames, plural, ZONE_NAME } from '../format.ts'
@@ -24,6 +24,7 @@ const TARGETS = {
 type TargetName = keyof typeof TARGETS
 
 interface Form {
+  /** Empty for all topics of the group. */
   readonly topic: string
   readonly partition: string
   readonly name: TargetName
@@ -31,65 +32,79 @@ interface Form {
   readonly number: string
 }
 
+type TopicPlan = ResetPlan & { readonly topic: string }
+
+function topicsOf({ offsets }: GroupInfo): string[] {
+  return [...new Set(offsets.filter(({ isDeleted }) => !isDeleted).map(({ topic }) => topic))]
+}
+
 /**
- * Fetches the reset plan once the form is valid. It never returns the plan for an earlier state of
- * the form.
+ * Fetches the plan for each topic once the form is valid. It never returns the plans for an earlier
+ * state of the form.
  */
-function usePlan({ group, state }: GroupInfo, form: Form): Polled<ResetPlan | undefined> {
-  const { topic, partition, name } = form
+function usePlans(facts: GroupInfo, form: Form): Polled<TopicPlan[] | undefined> {
+  const { group, state } = facts
+  const { partition, name } = form
+  const topics = form.topic === '' ? topicsOf(facts) : [form.topic]
   const target = targetOf(name, name === 'time' ? form.time : form.number)
   const partitions = partition === '' ? null : [Number(partition)]
   // The group state is part of the key, so that a rejected plan is requested again when the last
   // member leaves.
-  return usePolled(JSON.stringify([topic, partitions, target, state]), 0, async (signal) => {
-    if (target === undefined || topic === '') return undefined
-    return callApi('planReset', { group, topic, partitions, target }, signal)
+  return usePolled(JSON.stringify([topics, partitions, target, state]), 0, async (signal) => {
+    if (target === undefined || topics.length === 0) return undefined
+    const plans: TopicPlan[] = []
+    for (const topic of topics) {
+      const plan = await callApi('planReset', { group, topic, partitions, target }, signal)
+      plans.push({ ...plan, topic })
+    }
+    return plans
   })
 }
 
 export function ResetDialog({ group: facts, onClose }: ResetProps) {
-  const { group, offsets } = facts
+  const { group } = facts
   const [form, setForm] = useState<Form>(() => ({
-    topic: offsets[0]?.topic ?? '',
+    topic: topicsOf(facts).length === 1 ? topicsOf(facts)[0]! : '',
     partition: '',
     name: 'earliest',
     time: localTime(Date.now() - 3_600_000),
     number: '0',
   }))
-  const { response: plan, error: problem } = usePlan(facts, form)
-  const changes = plan?.changes
+  const { response: plans, error: problem } = usePlans(facts, form)
+  const planned = plans?.filter(({ changes }) => changes.length > 0) ?? []
   const { isBusy, error, start } = useAction(async () => {
-    const after = changes!.map((each) => [each.partition, each.after] as const)
-    await callApi('reset', { group, topic: form.topic, offsets: Object.fromEntries(after) })
+    const topics = planned.map(({ topic, changes }) => ({
+      topic,
+      offsets: Object.fromEntries(changes.map(({ partition, after }) => [partition, after])),
+    }))
+    await callApi('reset', { group, topics })
     onClose()
   })
-  const moved = changes?.filter(({ before, after }) => before !== after).length ?? 0
+  const moved = planned.flatMap(({ topic, changes }) =>
+    changes.filter(({ before, after }) => before !== after).map(() => topic),
+  )
   const set = (changed: Partial<Form>): void => setForm({ ...form, ...changed })
   return (
     <Dialog title={`Reset offsets of ${group}`} onClose={onClose} isWide>
       <form
         onSubmit={(event) => {
           event.preventDefault()
-          if (moved > 0) start()
+          if (moved.length > 0) start()
         }}
       >
-        <Scope form={form} set={set} offsets={offsets} />
+        <Scope form={form} set={set} facts={facts} />
         <Target form={form} set={set} />
         <Failure error={problem ?? error} />
-        {plan === undefined ? null : <SkippedPartitions plan={plan} />}
-        {changes === undefined || changes.length === 0 ? null : <Preview changes={changes} />}
+        {plans?.map((plan) => (
+          <SkippedPartitions key={plan.topic} plan={plan} isNamed={plans.length > 1} />
+        ))}
+        {planned.length === 0 ? null : <Preview plans={planned} hasTopics={form.topic === ''} />}
         <footer>
           <button type="button" class="button" onClick={onClose}>
             Cancel
           </button>
-          <button class="button main" disabled={isBusy || moved === 0}>
-            <span class="clipped">
-              {moved > 0
-                ? `Reset ${plural(moved, 'partition')} of ${form.topic}`
-                : changes === undefined
-                  ? 'Reset'
-                  : 'No changes'}
-            </span>
+          <button class="button main" disabled={isBusy || moved.length === 0}>
+            <span class="clipped">{plans === undefined ? 'Reset' : actionOf(moved)}</span>
           </button>
         </footer>
       </form>
@@ -97,14 +112,22 @@ export function ResetDialog({ group: facts, onClose }: ResetProps) {
   )
 }
 
+/** `moved` has the topic of each partition whose offset changes. */
+function actionOf(moved: readonly string[]): string {
+  if (moved.length === 0) return 'No changes'
+  const { size } = new Set(moved)
+  const topics = size === 1 ? moved[0] : plural(size, 'topic')
+  return `Reset ${plural(moved.length, 'partition')} of ${topics}`
+}
+
 interface PartProps {
   readonly form: Form
   readonly set: (changes: Partial<Form>) => void
 }
 
-function Scope({ form, set, offsets }: PartProps & { offsets: GroupInfo['offsets'] }) {
-  const topics = [...new Set(offsets.map(({ topic }) => topic))]
-  const own = offsets.filter(({ topic }) => topic === form.topic)
+function Scope({ form, set, facts }: PartProps & { readonly facts: GroupInfo }) {
+  const topics = topicsOf(facts)
+  const own = facts.offsets.filter(({ topic }) => topic === form.topic)
   return (
     <div class="beside">
       <label class="stacked grow">
@@ -112,6 +135,7 @@ function Scope({ form, set, offsets }: PartProps & { offsets: GroupInfo['offsets
         <input
           class="field mono"
           list="reset-topics"
+          placeholder="All topics of the group"
           value={form.topic}
           spellcheck={false}
           onInput={(event) => set({ topic: event.currentTarget.value, partition: '' })}
@@ -190,7 +214,8 @@ function targetOf(name: TargetName, text: string): ResetTarget | undefined {
   return name === 'offset' ? { to: 'offset', offset: value } : { to: 'shift', by: value }
 }
 
-function SkippedPartitions({ plan: { withoutOffset, leaderless } }: { readonly plan: ResetPlan }) {
+function SkippedPartitions(props: { readonly plan: TopicPlan; readonly isNamed: boolean }) {
+  const { topic, withoutOffset, leaderless } = props.plan
   const reasons = [
     [withoutOffset, 'the group has no committed offset to shift from'],
     [leaderless, 'no leader is available'],
@@ -199,17 +224,27 @@ function SkippedPartitions({ plan: { withoutOffset, leaderless } }: { readonly p
     .filter(([partitions]) => partitions.length > 0)
     .map(([partitions, why]) => (
       <p key={why} class="notice warn" role="status">
-        {partitionNames(partitions)} {partitions.length === 1 ? 'is' : 'are'} skipped: {why}.
+        {partitionNames(partitions)}
+        {props.isNamed ? ` of ${topic}` : ''} {partitions.length === 1 ? 'is' : 'are'} skipped:{' '}
+        {why}.
       </p>
     ))
 }
 
-function Preview({ changes }: { readonly changes: readonly OffsetChange[] }) {
+function Preview({
+  plans,
+  hasTopics,
+}: {
+  readonly plans: readonly TopicPlan[]
+  readonly hasTopics: boolean
+}) {
+  const rows = plans.flatMap(({ topic, changes }) => changes.map((each) => ({ ...each, topic })))
   return (
     <div class="preview">
       <table>
         <thead>
           <tr>
+            {hasTopics ? <th>Topic</th> : null}
             <th class="number">Partition</th>
             <th class="number">Current offset</th>
             <th class="number">New offset</th>
@@ -217,8 +252,9 @@ function Preview({ changes }: { readonly changes: readonly OffsetChange[] }) {
           </tr>
         </thead>
         <tbody>
-          {changes.map(({ partition, before, after, end, note }) => (
-            <tr key={partition} class={before === after ? 'same' : ''}>
+          {rows.map(({ topic, partition, before, after, end, note }) => (
+            <tr key={`${topic} ${partition}`} class={before === after ? 'same' : ''}>
+              {hasTopics ? <td>{topic}</td> : null}
               <td class="number">{partition}</td>
               <td class="number">{before === null ? '–' : count(before)}</td>
               <td class="number">

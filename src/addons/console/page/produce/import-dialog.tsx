@@ -21,6 +21,8 @@ import type { ImportSource } from './import-upload.ts'
 
 interface ImportProps {
   readonly topic: TopicInfo
+  /** Called when an import has ended, also after a failure. */
+  readonly onImported: () => void
   readonly onClose: () => void
 }
 
@@ -33,6 +35,12 @@ interface Choice {
   readonly reloadCount: number
 }
 
+interface LastImport {
+  readonly progress: Progress
+  /** The end offset of each partition before the import. */
+  readonly starts: readonly number[]
+}
+
 const NO_CHOICE: Choice = {
   file: undefined,
   form: {},
@@ -41,28 +49,31 @@ const NO_CHOICE: Choice = {
   reloadCount: 0,
 }
 
-export function ImportDialog({ topic: { name: topic, id }, onClose }: ImportProps) {
+export function ImportDialog({ topic: { name: topic, id }, onImported, onClose }: ImportProps) {
   const [choice, setChoice] = useState(NO_CHOICE)
   const { file, form } = choice
   const setForm = (changed: RecordForm) =>
     setChoice({ ...choice, form: changed, reloadCount: choice.reloadCount + 1 })
-  const { found, wrong, fix, read } = useSummary(topic, choice, setForm)
+  const { found, partitions, wrong, fixes, read } = useSummary(topic, choice, setForm)
   // Progress is stored so that the user can close the dialog, change a topic setting and resume the
   // import.
-  const [kept, keep] = useSessionState<Progress | null>(`import ${topic} ${id}`, null)
+  const [last, setLast] = useSessionState<LastImport | null>(`last import ${topic} ${id}`, null)
   const left = useMemo(() => new AbortController(), [])
   useEffect(() => () => left.abort(), [])
   const [triedTurn, setTriedTurn] = useState<number>()
   const { isBusy, error, start } = useAction(async (from: Progress) => {
     setTriedTurn(choice.reloadCount)
     const write = (records: readonly RecordDraft[]) => callApi('write', { topic, records })
+    const starts = from.next > 0 ? last!.starts : partitions.map(({ end }) => end)
+    const keep = (progress: Progress): void => setLast({ progress, starts })
     await runImport(
       { ...choice, ...sourceOf(topic, choice), signal: left.signal, write, keep },
       from,
-    )
+    ).finally(onImported)
   })
-  const progress = kept !== null && kept.mark === found?.mark && kept.next > 0 ? kept : undefined
   const isTried = triedTurn === choice.reloadCount
+  const progress = found && last ? progressOf(last, found, partitions, isTried) : undefined
+  const hasRecords = partitions.some(({ start: first, end }) => first < end)
   return (
     <Dialog title={`Import into ${topic}`} onClose={onClose}>
       <ImportFields choice={choice} found={found} isBusy={isBusy} set={setChoice} />
@@ -70,10 +81,10 @@ export function ImportDialog({ topic: { name: topic, id }, onClose }: ImportProp
         <OldTimestampsWarning {...{ topic, found, choice, isBusy }} set={setChoice} />
       )}
       <Failure error={wrong === undefined ? undefined : `${wrong} No records were imported.`} />
-      <SuggestedOptions form={form} fix={fix} onChange={setForm} />
+      <SuggestedOptions form={form} fixes={fixes} onChange={setForm} />
       <Failure error={isTried ? error : undefined} />
-      {found === undefined || kept === null || progress !== undefined || isTried ? null : (
-        <EarlierImportNotice written={writtenIn(kept)} />
+      {found === undefined || last === null || progress || isTried || !hasRecords ? null : (
+        <EarlierImportNotice written={writtenIn(last.progress)} />
       )}
       <p class="faint" role="status">
         {file === undefined || wrong !== undefined ? '' : statusOf(found, progress, isBusy, read)}
@@ -81,6 +92,22 @@ export function ImportDialog({ topic: { name: topic, id }, onClose }: ImportProp
       <Actions {...{ found, progress, isBusy, isTried, start, onClose }} />
     </Dialog>
   )
+}
+
+/**
+ * Returns the progress to show. An earlier import is resumed only if it is unfinished, and the
+ * topic still has the records that it wrote.
+ */
+function progressOf(
+  { progress, starts }: LastImport,
+  found: FileSummary,
+  partitions: TopicInfo['partitions'],
+  isTried: boolean,
+): Progress | undefined {
+  if (progress.mark !== found.mark || progress.next === 0) return undefined
+  if (isTried) return progress
+  const isDeleted = partitions.some(({ start }, at) => start > (starts[at] ?? 0))
+  return isDeleted || restOf(found, progress) === 0 ? undefined : progress
 }
 
 function sourceOf(topic: string, { file, form }: Choice, signal?: AbortSignal): ImportSource {
@@ -94,17 +121,20 @@ function useSummary(topic: string, choice: Choice, setForm: (form: RecordForm) =
     setRead(0)
     if (choice.file === undefined) return undefined
     try {
-      return { found: await summarizeFile(sourceOf(topic, choice, signal), signal, setRead) }
+      const found = await summarizeFile(sourceOf(topic, choice, signal), signal, setRead)
+      return { found, partitions: (await callApi('topic', { topic }, signal)).partitions }
     } catch (failure) {
       if (!(failure instanceof ImportFormatError) || signal.aborted) throw failure
-      const { message, fix } = failure
+      const { message, fix, otherFix } = failure
+      const fixes = [fix, otherFix].filter((each) => each !== undefined)
       const isPlainJson = fix?.format === 'values' && !message.includes('Unknown field')
-      if (!isPlainJson || choice.form.format !== undefined) return { wrong: message, fix }
+      if (!isPlainJson || choice.form.format !== undefined) return { wrong: message, fixes }
       setForm({ ...choice.form, ...fix })
       return undefined
     }
   })
-  return { found: response?.found, wrong: response?.wrong ?? error, fix: response?.fix, read }
+  const { found, partitions = [], wrong = error, fixes = [] } = response ?? {}
+  return { found, partitions, wrong, fixes, read }
 }
 
 function restOf({ total }: FileSummary, progress: Progress | undefined): number {
@@ -186,7 +216,7 @@ function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
         Use the partitions in the file instead of partitioning by key
       </label>
       {found?.notices.map((notice) => (
-        <p key={notice} class="notice warn">
+        <p key={notice} class="notice">
           {notice}
         </p>
       ))}

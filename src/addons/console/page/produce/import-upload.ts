@@ -31,7 +31,10 @@ export async function* recordsIn(
       isLast: at >= file.size,
     })
     for (const notice of last.notices) notify?.(notice)
-    if (last.failure) throw new ImportFormatError(last.failure.message, undefined, last.failure.fix)
+    if (last.failure) {
+      const { message, fix, otherFix } = last.failure
+      throw new ImportFormatError(message, undefined, fix, otherFix)
+    }
     yield* last.records
   } while (at < file.size || last.hasMore)
 }

@@ -55,7 +55,8 @@ export function ProduceDialog({
   const set = (changes: Partial<RecordForm>): void => {
     latest.current = applyEdit(latest.current, changes)
     setForm(latest.current)
-    if (!isLarge(latest.current)) keep(latest.current)
+    // A resent record pins its schema version and partition, which a new record must not inherit.
+    if (like === undefined && !isLarge(latest.current)) keep(latest.current)
   }
   const subjects = usePolled('subjects', 0, (signal) => callApi('subjects', {}, signal))
   const formats = { topic, decoders, subjects: subjects.response ?? [] }
@@ -73,7 +74,8 @@ export function ProduceDialog({
           if (isReady) start()
         }}
         onKeyDown={(event) => {
-          if (event.key === 'Enter' && (event.metaKey || event.ctrlKey) && isReady) start()
+          const isSubmit = event.key === 'Enter' && (event.metaKey || event.ctrlKey)
+          if (isSubmit && isReady && !event.repeat) start()
         }}
       >
         {like === undefined ? null : (

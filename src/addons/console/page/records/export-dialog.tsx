@@ -41,6 +41,7 @@ export function ExportDialog({ topic, isInternal, query, decoders, onClose }: Ex
   if (partitions !== null) {
     limit('partitions', partitions.join(','), `partition ${partitions.join(', ')}`)
   }
+  if (place.at === 'offset') limit('fromOffset', `${place.offset}`, `from offset ${place.offset}`)
   if (place.at === 'time') limit('since', `${place.time}`, 'from the selected time')
   return (
     <Dialog title={`Export ${topic}`} onClose={onClose}>

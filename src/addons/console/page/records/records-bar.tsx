@@ -133,7 +133,7 @@ function PositionField({ params }: { readonly params: RecordsParams }) {
   const setTime = (text: string): void => {
     updateQuery({ from: `time:${new Date(text).toISOString()}`, record: null })
   }
-  // A search covers either all records or all records from a given time.
+  // A search always lists its newest matches first.
   const names =
     search === undefined ? (['newest', 'oldest', 'offset', 'time'] as const) : SEARCH_POSITIONS
   return (
@@ -141,7 +141,7 @@ function PositionField({ params }: { readonly params: RecordsParams }) {
       <select
         class="field"
         aria-label="Start position"
-        value={chosen}
+        value={search !== undefined && chosen === 'oldest' ? 'newest' : chosen}
         onChange={(event) => choose(event.currentTarget.value as PositionName)}
       >
         {names.map((name) => (
@@ -150,7 +150,7 @@ function PositionField({ params }: { readonly params: RecordsParams }) {
           </option>
         ))}
       </select>
-      {chosen === 'offset' && search === undefined ? (
+      {chosen === 'offset' ? (
         <PlaceInput
           kind="offset"
           label="Offset"
@@ -170,4 +170,4 @@ function PositionField({ params }: { readonly params: RecordsParams }) {
   )
 }
 
-const SEARCH_POSITIONS = ['newest', 'time'] as const
+const SEARCH_POSITIONS = ['newest', 'offset', 'time'] as const

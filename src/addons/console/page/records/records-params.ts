@@ -35,7 +35,6 @@ export function parseRecordsParams(topic: string, query: URLSearchParams): Recor
       partitions: partition === null ? null : partition.split(',').map(Number),
       place,
       ...(text === '' ? {} : { search }),
-      ...(text !== '' && place.at === 'time' ? { since: place.time } : {}),
     },
   }
 }

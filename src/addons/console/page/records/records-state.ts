@@ -1,10 +1,18 @@
 // The state of the record list: pages loaded in one direction, live records, or search results.
 // Only one query is active at a time, and a new query replaces all state.
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { Offsets, StartPosition, RecordRow, SearchLine, WithDecoders } from '../../contract.ts'
+import type {
+  LiveLine,
+  Offsets,
+  StartPosition,
+  RecordRow,
+  SearchLine,
+  WithDecoders,
+} from '../../contract.ts'
 import { currentMarks } from '../../marks.ts'
 import { insertNewest, MAX_SEARCH_RESULTS, newestFirst } from '../../order.ts'
 import { callApi, listen, errorMessageOf } from '../api-client.ts'
+import { isRevisit } from '../routing.ts'
 
 export interface RecordsQuery extends WithDecoders {
   readonly topic: string
@@ -13,8 +21,6 @@ export interface RecordsQuery extends WithDecoders {
   readonly search?:
     | { readonly text: string }
     | { readonly expression: string; readonly zone: string }
-  /** The earliest timestamp to search, in epoch milliseconds. */
-  readonly since?: number
 }
 
 interface RecordsState {
@@ -33,6 +39,20 @@ interface RecordsState {
   readonly progress: Omit<SearchLine, 'rows'> | undefined
   readonly error: string | undefined
 }
+
+/** A list that the user has left, with all that is needed to continue it. */
+interface LeftList {
+  readonly listState: RecordsState
+  readonly nextOffsets: Offsets | undefined
+  readonly endOffsets: Offsets
+  readonly heldRows: RecordRow[]
+  readonly isAtTop: boolean
+  readonly scrollTop: number
+}
+
+/** The lists that the Back button can return to, by query, oldest first. */
+const leftLists = new Map<string, LeftList>()
+const MAX_LEFT_LISTS = 4
 
 const PAGE = 100
 /**
@@ -77,6 +97,7 @@ class RecordsLoader {
   #isLiveWanted = false
   /** Whether the list is scrolled to the top, so that new records are shown immediately. */
   isAtTop = true
+  scrollTop = 0
 
   constructor(query: RecordsQuery, show: (listState: RecordsState) => void, reload: () => void) {
     this.#reload = reload
@@ -99,9 +120,39 @@ class RecordsLoader {
     this.setLive(this.#isLiveWanted)
   }
 
-  close(): void {
+  resume(left: LeftList, isLive: boolean): void {
+    this.#nextOffsets = left.nextOffsets
+    this.#endOffsets = left.endOffsets
+    this.#heldRows = left.heldRows
+    this.isAtTop = left.isAtTop
+    this.scrollTop = left.scrollTop
+    this.#setState(left.listState)
+    this.setLive(isLive)
+  }
+
+  /** Returns the list for `resume`, unless it has failed or is an unfinished search. */
+  close(): LeftList | undefined {
     this.#abort.abort()
     this.#live?.abort()
+    const listState = this.#listState
+    const isLoaded = this.#nextOffsets !== undefined || listState.isAll
+    if (!isLoaded || listState.error !== undefined) return undefined
+    return {
+      listState,
+      nextOffsets: this.#nextOffsets,
+      endOffsets: this.#endOffsets,
+      heldRows: this.#heldRows,
+      isAtTop: this.isAtTop,
+      scrollTop: this.scrollTop,
+    }
+  }
+
+  /** Appends the records that were written after an oldest-first list had reached its end. */
+  async extend(): Promise<void> {
+    const { place, search } = this.#query
+    if (place.at === 'newest' || search !== undefined || !this.#listState.isAll) return
+    this.#setState({ ...this.#listState, isAll: false })
+    await this.more()
   }
 
   /** Loads the next page. Does nothing if a page is already loading. */
@@ -154,9 +205,7 @@ class RecordsLoader {
       try {
         const { topic, decoders = {} } = this.#query
         const request = { topic, decoders, from: this.#endOffsets }
-        await listen('live', request, signal, ({ rows, skipped }) =>
-          this.#onLiveRows(rows, skipped),
-        )
+        await listen('live', request, signal, (line) => this.#onLiveRows(line))
       } catch (error) {
         this.#fail(error)
       }
@@ -166,10 +215,8 @@ class RecordsLoader {
     }
   }
 
-  #onLiveRows(rows: readonly RecordRow[], skipped: number): void {
-    const ends: Record<number, number> = { ...this.#endOffsets }
-    for (const { partition, offset } of rows) ends[partition] = offset + 1
-    this.#endOffsets = ends
+  #onLiveRows({ rows, skipped, next }: LiveLine): void {
+    this.#endOffsets = { ...this.#endOffsets, ...next }
     const fresh = rows.toSorted(newestFirst)
     if (this.isAtTop) this.#prependRows(fresh, skipped)
     else {
@@ -218,13 +265,14 @@ class RecordsLoader {
   }
 
   async #search(): Promise<void> {
-    const { topic, partitions, search, since, decoders = {} } = this.#query
+    const { topic, partitions, place, search, decoders = {} } = this.#query
     const request = {
       topic,
       partitions,
       decoders,
       ...search,
-      ...(since === undefined ? {} : { since }),
+      ...(place.at === 'time' && { since: place.time }),
+      ...(place.at === 'offset' && { fromOffset: place.offset }),
     }
     const found: RecordRow[] = []
     try {
@@ -268,7 +316,13 @@ export interface Records extends RecordsState {
   readonly more: () => void
   readonly release: () => void
   readonly stop: () => void
+  readonly extend: () => void
   readonly setAtTop: (isAtTop: boolean) => void
+  /** Incremented when the Back button has restored a list, which must then scroll to `scrollTop`. */
+  readonly resumes: number
+  /** Returns the last position that `setScrollTop` has stored for this list. */
+  readonly scrollTop: () => number
+  readonly setScrollTop: (top: number) => void
 }
 
 /** Returns the records for a query. Changing `reloadCount` runs the same query again. */
@@ -278,11 +332,20 @@ export function useRecords(query: RecordsQuery, isLive: boolean, reloadCount: nu
   const [reloads, setReloads] = useState(0)
   const reload = (): void => setReloads((before) => before + 1)
   const key = JSON.stringify(query)
+  const [resumes, setResumes] = useState(0)
+  const shownKey = useRef<string>(undefined)
   useEffect(() => {
     const own = new RecordsLoader(query, setListed, reload)
+    const isReload = shownKey.current === key
+    const left = isRevisit() && !isReload ? leftLists.get(key) : undefined
     loader.current = own
-    void own.begin(isLive)
-    return () => own.close()
+    shownKey.current = key
+    if (left === undefined) void own.begin(isLive)
+    else {
+      own.resume(left, isLive)
+      setResumes((before) => before + 1)
+    }
+    return () => remember(key, own.close())
   }, [key, reloadCount, reloads])
   useEffect(() => loader.current?.setLive(isLive), [isLive])
   return {
@@ -292,6 +355,12 @@ export function useRecords(query: RecordsQuery, isLive: boolean, reloadCount: nu
     more: () => void loader.current?.more(),
     release: () => loader.current?.release(),
     stop: () => loader.current?.stop(),
+    extend: () => void loader.current?.extend(),
+    resumes,
+    scrollTop: () => loader.current?.scrollTop ?? 0,
+    setScrollTop: (top) => {
+      if (loader.current !== undefined) loader.current.scrollTop = top
+    },
     setAtTop: (isAtTop) => {
       if (loader.current === undefined) return
       const wasAtTop = loader.current.isAtTop
@@ -299,4 +368,10 @@ export function useRecords(query: RecordsQuery, isLive: boolean, reloadCount: nu
       if (isAtTop && !wasAtTop) loader.current.release()
     },
   }
+}
+
+function remember(key: string, list: LeftList | undefined): void {
+  leftLists.delete(key)
+  if (list !== undefined) leftLists.set(key, list)
+  if (leftLists.size > MAX_LEFT_LISTS) leftLists.delete(leftLists.keys().next().value!)
 }

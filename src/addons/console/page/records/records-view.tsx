@@ -1,7 +1,7 @@
 // The Records tab, which consists of the toolbar, the record list and the panel for the selected
 // record.
 import type { RefObject } from 'preact'
-import { useRef } from 'preact/hooks'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import { startOf } from '../../../../../base/printable.ts'
 import type { Decoders, RecordRow, ContentPreview, TopicInfo, FullRecord } from '../../contract.ts'
 import { updateQuery } from '../routing.ts'
@@ -25,11 +25,10 @@ interface RecordsViewProps {
   /** The reason why `facts` could not be loaded. */
   readonly error: string | undefined
   readonly query: URLSearchParams
-  /**
-   * A counter that reloads the list when it changes. It is incremented when a dialog closes,
-   * because the dialog may have modified the topic.
-   */
+  /** Reloads the list when it changes, after a dialog has deleted or imported records. */
   readonly reloadCount: number
+  /** Incremented when the produce dialog closes. */
+  readonly produceCount: number
   readonly produce: (like?: FullRecord) => void
   readonly decoders: Decoders
   readonly setDecoders: (decoders: Decoders) => void
@@ -46,7 +45,7 @@ export function RecordsView(props: RecordsViewProps) {
     return row.partition === open?.partition && row.offset === open.offset
   })
   const show = (row: RecordRow | undefined): void => {
-    records.setAtTop(row === undefined && scroller.current?.scrollTop === 0)
+    records.setAtTop(row === undefined && records.scrollTop() === 0)
     const record = row === undefined ? null : `${row.partition}:${row.offset}`
     updateQuery({ record }, { replace: open !== undefined && row !== undefined })
   }
@@ -108,6 +107,7 @@ function useCurrentRecords({ query, isLive }: RecordsParams, props: RecordsViewP
   const readable = facts?.partitions.map(({ leader }) => leader >= 0)
   useChange(error ?? (facts && [facts.id, readable]), records.reload)
   const isBack = records.leaderless.some((partition) => readable?.[partition])
+  useChange(props.produceCount, records.extend)
   useChange(isBack, () => isBack && records.reload())
   const newest = records.rows.at(query.place.at === 'newest' || query.search ? 0 : -1)
   useOutdated(newest ? [{ ...newest, topic }] : [], records.reload)
@@ -142,6 +142,19 @@ function List({ records, params, at, scroller, show, produce }: ListProps) {
     release()
     scroller.current?.scrollTo({ top: 0 })
   }
+  // A narrow window hides the list while a record is open, and a hidden list cannot scroll.
+  const isClosed = params.open === undefined
+  const restoreScroll = (): void => {
+    scroller.current!.scrollTo({ top: records.scrollTop() })
+  }
+  useLayoutEffect(restoreScroll, [records.resumes])
+  useLayoutEffect(() => {
+    if (isClosed && scroller.current!.scrollTop === 0) restoreScroll()
+  }, [isClosed])
+  const scrolled = (top: number): void => {
+    records.setScrollTop(top)
+    setAtTop(top <= 0 && isClosed)
+  }
   return (
     <div class="list">
       {held > 0 ? (
@@ -155,7 +168,7 @@ function List({ records, params, at, scroller, show, produce }: ListProps) {
         count={rows.length}
         scroller={scroller}
         onEnd={more}
-        onScroll={(top) => setAtTop(top <= 0 && params.open === undefined)}
+        onScroll={scrolled}
         head={<ColumnHeaders />}
         row={(index) => (
           <Row
@@ -207,7 +220,7 @@ function Row({ row, isOpen, show }: RowProps) {
       aria-selected={isOpen}
       onClick={show}
     >
-      <span role="cell" class="faint" title={fullTime(row.timestamp)}>
+      <span role="cell" class="faint time" title={fullTime(row.timestamp)}>
         {time(row.timestamp)}
       </span>
       <span role="cell" class="faint">
@@ -338,9 +351,13 @@ function Footer({ records, params, produce }: FooterProps) {
       </div>
     )
   }
+  const { at } = params.query.place
+  if (at === 'offset' || at === 'time')
+    return <p class="empty">No records at or after this {at}.</p>
+  const isLive = at === 'newest' && params.isLive
   return (
     <div class="empty">
-      <p>No records to show. In live mode, new records appear as they arrive.</p>
+      <p>No records to show.{isLive ? ' New records appear as they arrive.' : ''}</p>
       <button class="button" onClick={() => produce()}>
         Produce a record
       </button>

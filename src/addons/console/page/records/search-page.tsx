@@ -246,7 +246,7 @@ function Results({ search, open }: { readonly search: Search; readonly open: str
 function Row({ row, isOpen }: { readonly row: TopicRow; readonly isOpen: boolean }) {
   return (
     <div class={`row mono ${isOpen ? 'selected' : ''}`} role="row" aria-selected={isOpen}>
-      <span role="cell" class="faint clipped" title={fullTime(row.timestamp)}>
+      <span role="cell" class="faint time" title={fullTime(row.timestamp)}>
         {time(row.timestamp)}
       </span>
       <span role="cell" class="name">

@@ -10,6 +10,7 @@ import { count, schemaTypeName } from '../format.ts'
 import { usePolled } from '../hooks.ts'
 import { CLUSTER, navigate, pathToSubject } from '../routing.ts'
 import { Rows } from '../components/rows.tsx'
+import { RegisterButton } from './register-dialog.tsx'
 
 const POLL_INTERVAL_MS = 5000
 /** Each summary costs a request to the registry, so they are refreshed less often than names. */
@@ -18,7 +19,7 @@ const CHUNK_SIZE = 100
 
 export function SchemasPage({ query }: { readonly query: URLSearchParams }) {
   const registry = useContext(ClusterContext)?.registry
-  const { response, error } = usePolled('subjects', POLL_INTERVAL_MS, (signal) =>
+  const { response, error, reload } = usePolled('subjects', POLL_INTERVAL_MS, (signal) =>
     callApi('subjects', {}, signal),
   )
   const [seen, setSeen] = useState<readonly [number, number]>([0, 40])
@@ -41,6 +42,7 @@ export function SchemasPage({ query }: { readonly query: URLSearchParams }) {
         <span class="faint mono wide-only" title="Schema registry">
           {registry}
         </span>
+        <RegisterButton onDone={reload} />
       </header>
       <Failure error={error ?? summaries.error} />
       <Rows

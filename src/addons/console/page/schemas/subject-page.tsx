@@ -7,6 +7,7 @@ import { Failure } from '../components/dialog.tsx'
 import { plural, schemaTypeName } from '../format.ts'
 import { type Polled, usePolled } from '../hooks.ts'
 import { pathTo, pathToSubject, updateQuery, withQuery } from '../routing.ts'
+import { RegisterButton } from './register-dialog.tsx'
 import { SchemaDiff } from './schema-diff.tsx'
 
 const POLL_INTERVAL_MS = 5000
@@ -36,9 +37,12 @@ interface SubjectPageProps {
 }
 
 export function SubjectPage({ subject, query }: SubjectPageProps) {
-  const { response: info, error } = usePolled('subject', POLL_INTERVAL_MS, (signal) =>
-    callApi('subject', { subject }, signal),
-  )
+  const {
+    response: info,
+    last,
+    error,
+    reload,
+  } = usePolled('subject', POLL_INTERVAL_MS, (signal) => callApi('subject', { subject }, signal))
   const version = versionIn(query, 'version') ?? info?.versions.at(-1)
   const wanted = versionIn(query, 'compare')
   const compared = wanted === version ? undefined : wanted
@@ -51,6 +55,10 @@ export function SubjectPage({ subject, query }: SubjectPageProps) {
           <a href={pathTo('schemas')}>Schemas</a> <span class="faint">/</span> <bdi>{subject}</bdi>
         </h1>
         {shown.response ? <span class="badge">{schemaTypeName(shown.response.type)}</span> : null}
+        <span class="grow" />
+        {last ? (
+          <RegisterButton of={{ subject, latest: last.versions.at(-1) }} onDone={reload} />
+        ) : null}
       </header>
       <Failure error={error ?? shown.error ?? other.error} />
       {info === undefined ? null : version === undefined ? (

@@ -3,7 +3,7 @@ import { callApi } from '../api-client.ts'
 import { TextField } from '../components/fields.tsx'
 import { humanizeSetting } from '../format.ts'
 import { usePolled } from '../hooks.ts'
-import { renderInlineCode } from '../components/settings-view.tsx'
+import { renderInlineCode } from '../components/inline-code.tsx'
 
 export type SettingPair = readonly [name: string, value: string]
 

@@ -2,11 +2,12 @@
 // of actions.
 import { useState } from 'preact/hooks'
 import type { Decoders, TopicInfo, FullRecord } from '../../contract.ts'
+import { lossWarning } from '../../own-topics.ts'
 import { navigate, pathTo } from '../routing.ts'
 import { callApi } from '../api-client.ts'
 import { useCanChange } from '../cluster.ts'
 import { useDecoders } from '../records/decoder-dialog.tsx'
-import { Confirm, Failure } from '../components/dialog.tsx'
+import { Confirm, Dialog, Failure } from '../components/dialog.tsx'
 import { ExportDialog } from '../records/export-dialog.tsx'
 import { TopicClients } from '../flow/details.tsx'
 import { briefCount, count, plural, size } from '../format.ts'
@@ -44,7 +45,8 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
   const polled = usePolled('topic', POLL_INTERVAL_MS, (stop) => callApi('topic', { topic }, stop))
   const { response: facts, last, error } = polled
   const [dialog, setDialog] = useState<OpenDialog>()
-  const [reloadCount, setTurn] = useState(0)
+  const [reloadCount, setReloadCount] = useState(0)
+  const [produceCount, setProduceCount] = useState(0)
   const [decoders, setDecoders] = useDecoders(topic)
   const canChange = useCanChange()
   const produce = (like?: FullRecord): void => {
@@ -52,8 +54,10 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
   }
   const done = (): void => {
     setDialog(undefined)
-    setTurn(reloadCount + 1)
+    if (dialog?.what === 'produce') setProduceCount(produceCount + 1)
+    polled.reload()
   }
+  const reload = (): void => setReloadCount((before) => before + 1)
   return (
     <section class="page">
       <header class="bar">
@@ -95,10 +99,11 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
         <SettingsView of={{ topic }} query={query} />
       ) : (
         <RecordsView
-          {...{ topic, facts, error, query, reloadCount, produce, decoders, setDecoders }}
+          {...{ topic, facts, error, query, produce, decoders, setDecoders }}
+          {...{ reloadCount, produceCount }}
         />
       )}
-      <TopicDialogs {...{ topic, facts: last, query, decoders, doing: dialog, done }} />
+      <TopicDialogs {...{ topic, facts: last, query, decoders, doing: dialog, done, reload }} />
     </section>
   )
 }
@@ -143,9 +148,12 @@ interface TopicDialogsProps {
   readonly decoders: Decoders
   readonly doing: OpenDialog | undefined
   readonly done: () => void
+  /** Reloads the record list. */
+  readonly reload: () => void
 }
 
-function TopicDialogs({ topic, facts, query, decoders, doing: dialog, done }: TopicDialogsProps) {
+function TopicDialogs(props: TopicDialogsProps) {
+  const { topic, facts, query, decoders, doing: dialog, done, reload } = props
   const partitions = facts?.partitions.length ?? 1
   const isInternal = facts?.isInternal === true
   switch (dialog?.what) {
@@ -158,19 +166,23 @@ function TopicDialogs({ topic, facts, query, decoders, doing: dialog, done }: To
     case 'export':
       return <ExportDialog {...{ topic, isInternal, query, decoders }} onClose={done} />
     case 'import':
-      return facts === undefined ? null : <ImportDialog topic={facts} onClose={done} />
+      return facts === undefined ? null : (
+        <ImportDialog topic={facts} onImported={reload} onClose={done} />
+      )
     case 'grow':
       return facts === undefined ? null : <PartitionsDialog topic={facts} onClose={done} />
     case 'clone':
       return facts === undefined ? null : <NewTopicDialog like={facts} onClose={done} />
     case 'empty':
+      if (facts?.policy === 'compact') return <CannotEmpty name={topic} onClose={done} />
       return (
         <Confirm
+          warning={lossWarning(topic)}
           title={`Delete all records of ${topic}`}
           text="This cannot be undone. The topic is kept, and its offsets are not reset."
           action="Delete all records"
           onClose={done}
-          run={() => callApi('emptyTopic', { topic })}
+          run={() => callApi('emptyTopic', { topic }).finally(reload)}
         />
       )
     case 'delete':
@@ -178,6 +190,7 @@ function TopicDialogs({ topic, facts, query, decoders, doing: dialog, done }: To
         <Confirm
           title={`Delete ${topic}`}
           text="This permanently deletes the topic and all its records."
+          warning={lossWarning(topic)}
           action="Delete topic"
           name={topic}
           onClose={done}
@@ -188,4 +201,19 @@ function TopicDialogs({ topic, facts, query, decoders, doing: dialog, done }: To
         />
       )
   }
+}
+
+function CannotEmpty({ name, onClose }: { readonly name: string; readonly onClose: () => void }) {
+  return (
+    <Dialog title={`Cannot delete the records of ${name}`} onClose={onClose}>
+      <p class="notice">
+        This topic is compacted, and Kafka deletes records on request only if{' '}
+        <code>cleanup.policy</code> includes <code>delete</code>. Change the topic’s{' '}
+        <a href={`${pathTo('topics', name, 'settings')}?q=cleanup.policy`} onClick={onClose}>
+          settings
+        </a>
+        , or produce a tombstone for each key.
+      </p>
+    </Dialog>
+  )
 }
