@@ -42,6 +42,13 @@ export async function auditFully(page: Page): Promise<void> {
   }
 }
 
+/** Like `audit`, but on a phone. */
+export async function auditOnPhone(page: Page): Promise<void> {
+  await page.setViewportSize(NARROW)
+  await audit(page)
+  await page.setViewportSize(WIDE)
+}
+
 /** Returns the targets of the visible links to this machine, without their fragments. */
 export async function localLinks(page: Page): Promise<string[]> {
   const links = await page.evaluate<string[]>('audit.links()')

@@ -1,24 +1,27 @@
 // The tours of the console: every view with known data, and the main actions.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { Kafka, logLevel } from 'kafkajs'
+import type { Kafka } from 'kafkajs'
 import { ADMIN_CHECKS } from '../admin-checks.ts'
 import { CHECKS } from '../checks.ts'
 import { GROUP_CHECKS } from '../group-checks.ts'
 import { call, commit, create, register, send } from '../scene.ts'
 import type { Visitor } from '../visitor.ts'
 import { audit, auditFully, auditStyles, localLinks, shows, switchThemes } from './audit.ts'
+import { formsTour } from './console-forms.ts'
+import { jobsTour } from './console-jobs.ts'
+import { AUTHORIZER, choose, drinkSchema, openConsole } from './console-setup.ts'
+import { pressShortcuts } from './console-shortcuts.ts'
+import { showsRows } from './tables.ts'
 import type { Setting, Tour } from './tour.ts'
 
 export const CONSOLE_TOURS: Readonly<Record<string, Tour>> = {
   'console-views': viewsTour,
   'console-actions': actionsTour,
+  'console-forms': formsTour,
+  'console-jobs': jobsTour,
 }
 
-const AUTHORIZER = [
-  '--set=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-  '--set=super.users=User:ANONYMOUS',
-]
 const ORDERS = [
   { key: 'ann', value: '{"drink":"tea"}', headers: { source: 'web' } },
   { key: 'bob', value: '{"drink":"coffee"}' },
@@ -27,13 +30,13 @@ const ORDERS = [
 
 /** Each entry of the navigation, and a part of its view's text. White space is reduced to a space. */
 const NAVIGATION: Readonly<Record<string, RegExp>> = {
-  Overview: /1 broker 2 topics 3 partitions .* billing Empty 2\b/,
+  Overview: /1 broker 1 topic 2 partitions .* billing Empty 2\b/,
   Map: /orders Topic · 2 partitions read by billing, written by shop/,
   Timeline: /Start recording/,
   Topics: /orders 2 3 /,
   Search: /all topics/,
   Groups: /billing No members 0 2 orders/,
-  Schemas: /drinks-value Avro 2 2/,
+  Schemas: /drinks-value Avro 2 3/,
   Clients: /Client ID .* shop .*127\.0\.0\.1/,
   Transactions: /No open transactions/,
   Access: /authorizer/,
@@ -49,8 +52,21 @@ const DETAILS: Readonly<Record<string, RegExp>> = {
   '/topics/orders/clients': /shop .*billing/,
   '/topics/orders/settings': /retention\.ms/,
   '/groups?group=billing': /orders .*\b1 3 2\b/,
-  '/schemas?subject=drinks-value': /Schema ID 2.*"size"/,
+  '/schemas?subject=drinks-value': /Schema ID 3.*"size"/,
   '/nodes/1': /group\.initial\.rebalance\.delay\.ms ?file 0/,
+}
+
+/** A row of each view's table, by column heading. */
+const ROWS: Readonly<Record<string, Record<string, string | RegExp>>> = {
+  '/overview': { 'Groups with the most lag': 'billing', State: 'Empty', Lag: '2' },
+  '/topics': { Name: 'orders', Partitions: '2', Records: '3', Size: /^\d+ B$/ },
+  '/topics/orders': { Partition: '0', Offset: '1', Key: 'bob', Value: ORDERS[1]!.value },
+  '/topics/orders/groups': { Group: 'billing', State: 'Empty', Lag: '2' },
+  '/groups': { Group: 'billing', Status: 'No members', Members: '0', Lag: '2', Topics: 'orders' },
+  '/groups?group=billing': { Partition: '0', 'Committed offset': '1', 'End offset': '3', Lag: '2' },
+  '/schemas': { Subject: 'drinks-value', Type: 'Avro', Version: '2', 'Schema ID': '3' },
+  '/clients': { 'Client ID': /^shop/, Host: /^127\.0\.0\.1/ },
+  '/nodes': { Node: /^1/, Address: /:\d+$/ },
 }
 
 /** The checks of the `console` stage that wait only for lasting states and provoke no error. */
@@ -95,6 +111,8 @@ async function viewsTour(setting: Setting): Promise<void> {
   await search(visitor)
   await exportAndImport(visitor)
   await record(visitor, kafka)
+  await send(kafka, 'keys', ORDERS)
+  await pressShortcuts(visitor)
   await client.disconnect()
 }
 
@@ -107,16 +125,6 @@ async function actionsTour(setting: Setting): Promise<void> {
     await checks[name]!(visitor, scene)
     await audit(visitor.page)
   }
-  await changeTopic(visitor)
-}
-
-async function openConsole({ start, visit }: Setting, options: readonly string[]) {
-  const run = await start('start', '--memory', '--port=0', '--console-port=0', ...options)
-  const port = Number(await run.printed(/listening\s+localhost:(\d+)\s/))
-  const visitor = await visit(await run.printed(/console\s+(http:\S+)\s/))
-  const brokers = [`localhost:${port}`]
-  const kafka = new Kafka({ clientId: 'shop', brokers, logLevel: logLevel.NOTHING })
-  return { visitor, kafka, cluster: { bootstrap: { host: 'localhost', port } } }
 }
 
 async function addData(visitor: Visitor, kafka: Kafka): Promise<void> {
@@ -124,14 +132,21 @@ async function addData(visitor: Visitor, kafka: Kafka): Promise<void> {
   await send(kafka, 'orders', ORDERS)
   await commit(kafka, 'billing', 'orders', { 0: 1, 1: 0 })
   const { registry } = await call(visitor, 'cluster', {})
-  for (const fields of [[], [{ name: 'size', type: 'int', default: 1 }]]) {
-    const schema = JSON.stringify({ type: 'record', name: 'Drink', fields })
+  // This makes the IDs of the next subject differ from its versions.
+  await register(registry, 'names-value', { schema: '"string"' })
+  for (const schema of [drinkSchema(), drinkSchema('size')]) {
     await register(registry, 'drinks-value', { schema })
   }
 }
 
 async function auditView({ page, url }: Visitor, content: RegExp): Promise<void> {
   await shows(page.getByRole('main'), content)
+  const row = ROWS[page.url().slice(url.length)]
+  if (row !== undefined) {
+    const heading = page.getByRole('columnheader').or(page.locator('th'))
+    const has = heading.filter({ hasText: Object.keys(row)[0]! })
+    await showsRows(page.getByRole('table').filter({ has }).first(), row)
+  }
   await auditFully(page)
   // The console serves its page at any path, so a request does not reveal a wrong link.
   const views = await page.locator('nav[aria-label=Console] li a').all()
@@ -173,6 +188,7 @@ async function exportAndImport(visitor: Visitor): Promise<void> {
   const { page } = visitor
   await visitor.open('/topics/orders')
   await choose(visitor, 'Export')
+  await auditFully(page)
   const [download] = await Promise.all([
     page.waitForEvent('download'),
     page.getByRole('link', { name: 'Download' }).click(),
@@ -198,28 +214,4 @@ async function record(visitor: Visitor, kafka: Kafka): Promise<void> {
   await page.locator('.row', { hasText: 'lemonade' }).click()
   await page.locator('.details').getByText('lemonade').waitFor()
   await auditFully(page)
-}
-
-async function changeTopic(visitor: Visitor): Promise<void> {
-  const { page } = visitor
-  await visitor.open('/topics/made')
-  await choose(visitor, 'Add partitions')
-  await page.getByLabel('Total partitions').fill('5')
-  await visitor.button('Add 3 partitions')
-  await page.getByRole('dialog').waitFor({ state: 'detached' })
-  await page.getByText('5 partitions').waitFor()
-  await page.getByRole('link', { name: 'Settings' }).click()
-  await visitor.button('Edit retention.ms')
-  await page.getByRole('textbox', { name: 'Value' }).fill('7200000')
-  await visitor.button('Save')
-  await page.getByRole('textbox', { name: 'Value' }).waitFor({ state: 'detached' })
-  await page.getByText('2 hours').first().waitFor()
-}
-
-/** Opens a dialog from a topic's menu. */
-async function choose(visitor: Visitor, name: string): Promise<void> {
-  await visitor.button('More')
-  await visitor.page.getByRole('menuitem', { name }).click()
-  await visitor.page.getByRole('dialog').waitFor()
-  await audit(visitor.page)
 }

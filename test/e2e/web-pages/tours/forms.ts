@@ -1,6 +1,8 @@
 // Uses a form as an impatient person, or a person on a bad network, would.
 import assert from 'node:assert/strict'
-import type { Locator, Page, Route } from 'playwright-core'
+import type { Locator, Page, Request, Route } from 'playwright-core'
+import { until } from '../../../support/until.ts'
+import { WAIT_MS } from './audit.ts'
 
 /**
  * Double-clicks a button. The second click comes after `between` has resolved, and lands on
@@ -22,21 +24,22 @@ export async function doubleClick(
 export async function submitsOnce(button: Locator, url: RegExp): Promise<void> {
   const page = button.page()
   const sent: Route[] = []
-  let onSent: (route: Route) => void
-  const first = new Promise<Route>((resolve) => (onSent = resolve))
+  const ended = new Set<Request>()
+  const onEnd = (request: Request) => void ended.add(request)
   const hold = async (route: Route) => {
-    if (route.request().method() === 'GET') return route.fallback()
-    if (sent.push(route) === 1) onSent(route)
-    else await route.fallback()
+    if (route.request().method() === 'GET' || sent.push(route) > 1) await route.fallback()
   }
+  // Chromium may report a response that the page has read as a stream as failed.
+  page.on('requestfinished', onEnd).on('requestfailed', onEnd)
   await page.route(url, hold)
   await doubleClick(button, async () => {
-    const route = await first
+    await until(`a request to ${url}`, WAIT_MS, async () => sent.length > 0)
     await clickAgain(page)
-    await route.fallback()
-    await (await route.request().response())?.finished()
+    await sent[0]!.fallback()
+    await until(`a response from ${url}`, WAIT_MS, async () => ended.has(sent[0]!.request()))
     await nextFrame(page)
   })
+  page.off('requestfinished', onEnd).off('requestfailed', onEnd)
   // Requests are reported in order, so a repeated one is counted before this one returns.
   await page.evaluate('fetch(location.href).then((response) => response.text())')
   await page.unroute(url, hold)

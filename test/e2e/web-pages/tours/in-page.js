@@ -44,6 +44,8 @@
   }
 
   function checkText(text, element) {
+    // The console marks a null key or value of a record.
+    if (text === 'null' && element?.matches('.brief.none, .content .badge')) return
     if (MISSING_VALUE.test(text)) console.error(`A value is missing in ${describe(element)}`)
   }
 
@@ -155,12 +157,15 @@
     return false
   }
 
-  /** Returns a table's rows by column heading. Headings lose their sort arrows. */
+  /** Returns a table's rows by column heading. Headings lose their tooltips and sort arrows. */
   function rowsOf(table) {
     const cellsOf = (row) => [...row.querySelectorAll('th, td, [role=columnheader], [role=cell]')]
     const [head, ...rows] = [...table.querySelectorAll('tr, [role=row]')].map(cellsOf)
     const squeezed = (text) => text.replaceAll(/\s+/g, ' ').trim()
-    const headings = (head ?? []).map((cell) => squeezed(cell.textContent.replace(/[↑↓▲▼▴▾]/, '')))
+    const headings = (head ?? []).map((cell) => {
+      const tooltip = cell.querySelector('[role=tooltip]')?.textContent ?? ''
+      return squeezed(cell.textContent.replace(tooltip, '').replace(/[↑↓▲▼▴▾]/, ''))
+    })
     return rows.map((cells) =>
       Object.fromEntries(cells.map((cell, at) => [headings[at], squeezed(cell.innerText)])),
     )
