@@ -157,6 +157,7 @@ export const LAYERS: Record<string, readonly string[]> = {
     'src/addons/record-search',
     'src/addons/registry/serde',
     'src/addons/registry/generator/index.ts',
+    'src/addons/seed/column-types.ts',
     'src/security',
     'src/telemetry',
     'src/addons/trace',

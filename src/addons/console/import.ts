@@ -17,7 +17,7 @@ import type {
   ParsedImport,
   ParseImportRequest,
 } from './import-contract.ts'
-import { type Encode, importEncoder } from './import-schemas.ts'
+import { ImportEncoder } from './import-schemas.ts'
 import type { ChunkParser } from './import-uploads.ts'
 import { contentOf } from './previews.ts'
 
@@ -32,13 +32,7 @@ export async function parseImport(
   { file, base64, isLast }: ParseImportRequest,
 ): Promise<ParsedImport> {
   const parse =
-    typeof file === 'string'
-      ? session.uploads.take(file)
-      : chunkParser(
-          await readOptionsOf(session, file),
-          session.options.clock.now(),
-          importEncoder(session.schemas, file.topic),
-        )
+    typeof file === 'string' ? session.uploads.take(file) : await chunkParser(session, file)
   const parsed = await parse(Buffer.from(base64, 'base64'), isLast)
   const isDone = parsed.failure !== undefined || (isLast && !parsed.hasMore)
   return { ...parsed, next: isDone ? '' : session.uploads.keep(parse) }
@@ -55,7 +49,7 @@ export async function timestampRetention(
 async function readOptionsOf(
   session: ClusterSession,
   { topic, name, form }: ImportFile,
-): Promise<Omit<ReadOptions, 'warn'>> {
+): Promise<Omit<ReadOptions, 'warn' | 'schemaTypes'>> {
   const [found] = await describeTopicConfigs(await session.client(), [topic], ['max.message.bytes'])
   return {
     name,
@@ -66,21 +60,21 @@ async function readOptionsOf(
       },
     ),
     formats: { avroValues, InvalidRecord, InvalidSchema },
-    schemaTypes: undefined,
     maxCharacters: MAX_CHARACTERS,
     maxRecordBytes: () => Number(found?.configs[0]?.value ?? Infinity),
   }
 }
 
-function chunkParser(
-  options: Omit<ReadOptions, 'warn'>,
-  nowMs: number,
-  encode: Encode,
-): ChunkParser {
+async function chunkParser(session: ClusterSession, file: ImportFile): Promise<ChunkParser> {
+  const options = await readOptionsOf(session, file)
+  const { format } = options.form
+  const nowMs = session.options.clock.now()
   const notices: string[] = []
+  const encoder = new ImportEncoder(session.schemas, file.topic, (notice) => notices.push(notice))
+  const schemaTypes = format === 'table' ? await encoder.columnTypes() : undefined
   const warn: Warn = (message, line) => notices.push(`Line ${line}: ${message}`)
   const onColumns = (names: readonly string[]): void => void notices.push(columnsNotice(names))
-  const read = fileReader({ ...options, warn, onColumns })
+  const read = fileReader({ ...options, schemaTypes, warn, onColumns })
   let entries: Iterator<FileRecord | ImportFormatError, void> | undefined
   function* nextRecords(): Generator<FileRecord> {
     for (
@@ -104,8 +98,9 @@ function chunkParser(
     try {
       const records: ImportedRecord[] = []
       for (const entry of nextRecords()) {
-        const isDecoded = entry.key.isDecoded || entry.value.isDecoded
-        records.push(importedRecord(isDecoded ? await encode(entry) : entry, nowMs))
+        records.push(
+          importedRecord(format === 'lines' ? entry : await encoder.encode(entry), nowMs),
+        )
       }
       return { records, notices: notices.splice(0), hasMore: entries !== undefined }
     } catch (error) {

@@ -12,7 +12,7 @@ const AVRO_UNITS = { millis: 'ms', micros: 'us', nanos: 'ns' } as const
 
 /** `message` selects the Protobuf message. Throws InvalidSchema. */
 export function columnTypesOf(
-  formats: Formats,
+  formats: Pick<Formats, 'chooseMessage' | 'messagesOf'>,
   schema: Schema,
   message: string | undefined,
 ): Map<string, ColumnType> {

@@ -16,6 +16,8 @@ import { deleteTopics } from '../../../src/client/admin.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { requesterOf } from '../registry/harness.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { CSV_HEAD, csvLineOf, jsonLineOf } from '../../../src/addons/console/transfer.ts'
+import type { Format } from '../../../src/addons/record-files/form.ts'
 import { ConsoleHarness } from './console-harness.ts'
 
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
@@ -311,4 +313,28 @@ test('an import encodes a dump with the schemas of its records, or refuses it', 
     expect(await imported(order, { ...first, id })).toEqual(hex('00 00000002 0e 04 4c69 02'))
   expect(await imported({ id: 'x' }, first)).toMatch(/^Line 1: Cannot encode the value.*Order.id/)
   expect(await imported(order, first, (await start('')).bench)).toContain('--schema-registry URL')
+})
+
+test("an import encodes JSON values with the topic's subject, and copies other values", async () => {
+  const { bench, register } = await start()
+  const imported = async (topic: string, format: Format, text: string) => {
+    const file = { topic, name: 'file', form: { format } }
+    const request = { file, base64: btoa(text), isLast: true }
+    const { records, failure } = await bench.sendRequest('parseImport', request)
+    const content = records[0]?.draft.value
+    if (failure !== undefined) return failure.message
+    return 'text' in content ? Buffer.from(content.text) : Buffer.from(content.base64, 'base64')
+  }
+  await register('t-value', { schema: ORDER })
+  const json = '{"id":7,"who":"Li"}'
+  expect(await imported('t', 'table', 'id,who\n7,Li\n')).toEqual(hex(SMALL))
+  expect(await imported('t', 'values', json)).toEqual(hex(SMALL))
+  expect(await imported('t', 'values', `${json}\n{"id":"x"}`)).toMatch(/^Line 2: .* of t-value/)
+  const record = { partition: 0, offset: 0, timestamp: 1e12, key: null, headers: [] }
+  const exported = { ...record, value: { text: json } }
+  for (const text of [jsonLineOf(exported), `${CSV_HEAD}\n${csvLineOf(exported)}`])
+    expect(await imported('t', 'records', text)).toEqual(Buffer.from(json))
+  expect(await imported('t', 'lines', json)).toEqual(Buffer.from(json))
+  await bench.create('plain', 1)
+  expect(await imported('plain', 'values', json)).toEqual(Buffer.from(json))
 })

@@ -597,6 +597,7 @@ const DIALOGS = [
   ['/topics', 'Keyboard shortcuts'],
   ['/topics/seen', 'Produce'],
   ['/topics/seen', 'More'],
+  ['/topics/seen/settings', 'Edit retention.ms'],
   ['/groups?group=seen-by', 'Reset offsets'],
 ] as const
 

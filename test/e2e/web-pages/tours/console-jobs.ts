@@ -73,7 +73,7 @@ async function importAmbiguousTable(visitor: Visitor, kafka: Kafka): Promise<voi
   await chooseFile(visitor, 'prices.csv', 'tea,3\ncoffee,4\n')
   await dialog.getByLabel('Format').selectOption('table')
   await shows(dialog.getByRole('alert'), /No records were imported/)
-  await dialog.locator('p', { hasText: 'it with column names' }).getByRole('button').click()
+  await dialog.locator('p', { hasText: 'it with no header row' }).getByRole('button').click()
   await dialog.getByText(/^Options/).click()
   await dialog.getByLabel('Column names').fill('drink, price')
   await dialog.getByLabel('Column names').press('Enter')
@@ -139,7 +139,8 @@ async function readOldRecords(visitor: Visitor, kafka: Kafka): Promise<void> {
     await auditFully(page)
   }
   await page.getByRole('row', { name: 'customer-17' }).click()
-  await page.locator('.panel').waitFor()
+  await page.getByRole('button', { name: 'Resend' }).waitFor()
+  await auditFully(page)
   const time = page.locator('.row.selected > :first-child')
   assert.ok(await time.evaluate((cell) => cell.scrollWidth <= cell.clientWidth), 'Time is cut off')
   await choose(visitor, 'Delete all records')

@@ -135,7 +135,7 @@ function Scope({ form, set, facts }: PartProps & { readonly facts: GroupInfo }) 
         <input
           class="field mono"
           list="reset-topics"
-          placeholder="All topics of the group"
+          placeholder="All topics"
           value={form.topic}
           spellcheck={false}
           onInput={(event) => set({ topic: event.currentTarget.value, partition: '' })}

@@ -75,7 +75,7 @@ export function ImportDialog({ topic: { name: topic, id }, onImported, onClose }
   const progress = found && last ? progressOf(last, found, partitions, isTried) : undefined
   const hasRecords = partitions.some(({ start: first, end }) => first < end)
   return (
-    <Dialog title={`Import into ${topic}`} onClose={onClose}>
+    <Dialog title={`Import into ${topic}`} onClose={onClose} isWide>
       <ImportFields choice={choice} found={found} isBusy={isBusy} set={setChoice} />
       {found === undefined ? null : (
         <OldTimestampsWarning {...{ topic, found, choice, isBusy }} set={setChoice} />

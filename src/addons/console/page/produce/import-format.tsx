@@ -139,6 +139,7 @@ export function SuggestedOptions({
 function describe(form: RecordForm): string {
   return Object.entries(form)
     .map(([option, value]) => {
+      if (option === 'headerLine' && value === 0) return 'no header row'
       const label = option === 'format' ? option : OPTIONS[option as Option][0].toLowerCase()
       return `${label} ${JSON.stringify(value)
         .replaceAll('","', '", "')
