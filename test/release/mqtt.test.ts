@@ -7,7 +7,6 @@ import { notesOf, recordedPath, releasesWith } from './recorded.ts'
 
 /** This release granted QoS 1 to a client that asked for QoS 2, and retained whole payloads. */
 const FIRST_FORMAT = '9f0bcf9e'
-const WITHOUT_ROUTES_HASH = [FIRST_FORMAT, '6cc728f5', 'd4c55559']
 const RESUME = { clean: false }
 const summary = (device) =>
   device.published().map(({ topic, payload, qos }) => `${topic} ${payload} QoS ${qos}`)
@@ -70,20 +69,24 @@ describe.each(releasesWith('mqtt'))('%s', (commit) => {
   })
 })
 
-const withHash = releasesWith('mqtt').filter((commit) => !WITHOUT_ROUTES_HASH.includes(commit))
+describe.each(releasesWith('kafka-prefix'))('%s', (commit) => {
+  const ROUTE = 'kafka/orders <= orders'
 
-describe.each(withHash)('%s', (commit) => {
-  // The port stops storing the hash of a topic whose routes differ from those of its stored position.
   test.each([
-    { change: 'unchanged', added: [], isHashKept: true },
-    { change: 'changed', added: ['e/{key} <= all'], isHashKept: false },
-  ])('the stored hash shows that the routes are $change', async ({ added, isHashKept }) => {
-    const { pass, values, write } = await open(commit, 0, added)
-    const before = await values('__mqtt_sessions')
-    await write('all', ['b/1 next'])
-    await pass(10_000)
-    const saved = (await values('__mqtt_sessions')).slice(before.length)
-    const position = saved.findLast((value) => value.includes('"offsets":{"0":11}'))
-    expect(position.includes('"routesHash"')).toBe(isHashKept)
+    { when: 'at once', first: [ROUTE], logged: ['queued', 'next'] },
+    { when: 'at the second start', first: ['# => mqtt'], logged: ['next'] },
+  ])('kafka/orders keeps its position if its route is added $when', async ({ first, logged }) => {
+    const on = await start(first, undefined, undefined, {
+      epoch: notesOf(commit, 'kafka-prefix').writtenAt,
+      prepare: (files) => copyInto(files, recordedPath(commit, 'kafka-prefix/node1'), DATA),
+    })
+    for (const topic of ['orders', 'payments']) await on.write(topic, [' next'])
+    await on.pass(2000)
+    await on.restart(on.port, 'stop', undefined, [ROUTE])
+    const app = await on.device().connect('app', RESUME)
+    const logger = await on.device().connect('logger', RESUME)
+    await on.pass(2000)
+    expect(app.messages).toEqual(['kafka/orders queued', 'kafka/orders next'])
+    expect(logger.messages).toEqual(logged.map((value) => `kafka/orders ${value}`))
   })
 })

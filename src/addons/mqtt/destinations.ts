@@ -32,7 +32,7 @@ export interface Destination {
 
 export class Destinations {
   readonly #routes: readonly Route[]
-  readonly #deadLetterTopic: string
+  readonly deadLetterTopic: string
   readonly #cache = new Map<string, readonly Destination[]>()
   /** Warns of ignored headers. It is removed after its first call. */
   #warn: ((message: string) => void) | undefined
@@ -40,7 +40,7 @@ export class Destinations {
   constructor(routes: readonly Route[], deadLetterTopic: string, warn?: (message: string) => void) {
     this.#warn = warn
     this.#routes = routes
-    this.#deadLetterTopic = deadLetterTopic
+    this.deadLetterTopic = deadLetterTopic
   }
 
   /** Returns the destinations of an MQTT topic. There is always at least one. */
@@ -58,17 +58,38 @@ export class Destinations {
   }
 
   /**
+   * Returns the Kafka topic of the first route that matches an MQTT topic. Returns the dead-letter
+   * topic if no route matches, or if that route yields no valid topic.
+   */
+  topicOf(mqttTopic: string): string {
+    return this.of(mqttTopic)[0]!.topic ?? this.deadLetterTopic
+  }
+
+  /** Returns all Kafka topics that the messages of an MQTT topic are written to. */
+  topicsOf(mqttTopic: string): string[] {
+    return this.of(mqttTopic).map(({ topic }) => topic ?? this.deadLetterTopic)
+  }
+
+  /**
+   * Returns true if a route maps an MQTT topic to a Kafka topic. Routes after the first match count
+   * too, because another process may have them in another order.
+   */
+  mayReach(mqttTopic: string, kafkaTopic: string): boolean {
+    if (this.of(mqttTopic).some(({ topic }) => topic === kafkaTopic)) return true
+    const matches = this.#routes.flatMap((route) => findRoutes([route], mqttTopic))
+    return matches.some((one) => this.#find(mqttTopic, one, []).topic === kafkaTopic)
+  }
+
+  /**
    * Returns the headers that apply to a record's delivery. Stream processors copy the headers of
    * their input, so a record whose MQTT topic is routed only to other Kafka topics is a derived
-   * one. Routes after the first match count too, because they may have applied before an edit.
+   * one.
    */
   deliveryHeaders(kafkaTopic: string, headers: readonly RecordHeader[]): readonly RecordHeader[] {
     const mqttTopic = headerText(headers, TOPIC_HEADER)
     if (mqttTopic === undefined || mqttTopic.length > MAX_TEXT_BYTES) return headers
-    if (this.of(mqttTopic).some(({ route, topic }) => !route || topic === kafkaTopic))
-      return headers
-    const matches = this.#routes.flatMap((route) => findRoutes([route], mqttTopic))
-    const isDerived = matches.every((one) => this.#find(mqttTopic, one, []).topic !== kafkaTopic)
+    const isRouted = this.of(mqttTopic)[0]!.route !== undefined
+    const isDerived = isRouted && !this.mayReach(mqttTopic, kafkaTopic)
     if (isDerived && this.#warn && (qosOf(headers) === 2 || hasExpiry(headers))) {
       this.#warn(
         `Ignoring mqtt.qos and mqtt.message-expiry of a record in ${kafkaTopic}, whose headers ` +
@@ -99,7 +120,7 @@ export class Destinations {
    */
   #forgedTopicError(topic: string, route: Route): string | undefined {
     const isNamed = route.topic.length === 1 && route.topic[0] === topic
-    return topic !== this.#deadLetterTopic || isNamed ? undefined : 'is reserved for dead letters'
+    return topic !== this.deadLetterTopic || isNamed ? undefined : 'is reserved for dead letters'
   }
 }
 

@@ -3,19 +3,16 @@
 // together with the reason. Also counts received, delivered, rejected and pending messages.
 import type { Clock } from '../../../base/clock.ts'
 import type { DecodedRecord, RecordHeader } from '../../../protocol/records/index.ts'
-import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../../client/index.ts'
-import type { TopicPartition } from '../../client/index.ts'
+import type { Producer, ProducerRecord } from '../../client/index.ts'
+import { type DeadLetter, DeadLetters, isClosed, type WrittenRecord } from './dead-letters.ts'
 import { type Destination, Destinations, NO_ROUTE, readPayload } from './destinations.ts'
-import { headerText, PUBLISHER_HEADER, RETAINED, TOPIC_HEADER } from './headers.ts'
+import { DELIVERED, headerText, PUBLISHER_HEADER, RETAINED } from './headers.ts'
 import { HEADER_WEIGHT, weightOf, withQos } from './headers.ts'
 import { MAX_FORWARDED_BYTES, MAX_WAITING_BYTES } from './limits.ts'
 import type { FinishRetain, RecordPosition, RetainedMessage } from './port/retained.ts'
 import type { Route } from './routes.ts'
-import { causeOf } from './stall-causes.ts'
 import type { Stalls } from './stalls.ts'
 import type { RouteCounts } from './route-counts.ts'
-
-const ERROR_HEADER = 'mqtt.error'
 
 export interface MqttMessage {
   readonly topic: string
@@ -42,16 +39,18 @@ export interface ForwarderOptions {
   readonly warnOfMistake?: (message: string) => void
   /** Called for each message that goes to the dead-letter topic. `topic` is its origin. */
   readonly rejected: (topic: string, reason: string) => void
+  /** Returns true if subscribers get the messages of an MQTT topic even as dead letters. */
+  readonly delivers?: ((topic: string) => boolean) | undefined
   /** Called with the MQTT topic of each message that matches no route. */
-  readonly unrouted?: (topic: string) => void
+  readonly unrouted?: ((topic: string) => void) | undefined
   /**
    * Called when a message with the retain flag arrives. The returned function is called after the
    * write to Kafka, to store the message for later subscribers. Returns undefined if messages on
    * this topic are not retained.
    */
-  readonly retain?: (topic: string) => FinishRetain | undefined
-  /** Called with the Kafka topic after each successful write, except for dead letters. */
-  readonly written?: (topic: string) => void
+  readonly retain?: ((topic: string) => FinishRetain | undefined) | undefined
+  /** Called with the Kafka topic after each write of a message that subscribers may get. */
+  readonly written?: ((topic: string) => void) | undefined
 }
 
 export interface Traffic {
@@ -64,23 +63,6 @@ export interface Traffic {
   readonly waiting: number
 }
 
-interface DeadLetter {
-  /** The origin of the message. It appears in the log and is the default record key. */
-  readonly topic: string
-  readonly key?: Uint8Array | null
-  readonly payload: Buffer
-  readonly headers: readonly RecordHeader[]
-}
-
-interface WrittenRecord extends TopicPartition {
-  readonly offset: number
-  readonly value: Buffer | null
-  readonly timestamp: number
-}
-
-const DEAD_LETTER_RETRY_MS = 1000
-const OVERSIZED_PREFIX_BYTES = 500
-
 export class Forwarder {
   readonly destinations: Destinations
   readonly #options: ForwarderOptions
@@ -92,11 +74,14 @@ export class Forwarder {
   #roomWaiters: (() => void)[] = []
   /** The writes that wait for the end of a reset. They count toward MAX_WAITING_BYTES. */
   #heldWrites: (() => void)[] | null = null
-  /** Ends the wait of each dead letter that is between two attempts. */
-  readonly #retryWaiters = new Set<() => void>()
+  readonly #deadLetters: DeadLetters
 
   constructor(options: ForwarderOptions) {
     this.#options = options
+    this.#deadLetters = new DeadLetters({
+      ...options,
+      isResetting: () => this.#heldWrites !== null,
+    })
     this.destinations = new Destinations(
       options.routes,
       options.deadLetterTopic,
@@ -111,23 +96,13 @@ export class Forwarder {
     return { received, delivered, rejected, waiting: received - delivered - rejected }
   }
 
-  /**
-   * Returns the Kafka topic of the first route that matches an MQTT topic. Returns the dead-letter
-   * topic if no route matches, or if that route yields no valid topic.
-   */
-  topicOf(mqttTopic: string): string {
-    return this.destinations.of(mqttTopic)[0]!.topic ?? this.#options.deadLetterTopic
-  }
-
-  /** Returns all Kafka topics that the messages of an MQTT topic are written to. */
-  topicsOf(mqttTopic: string): string[] {
-    return this.destinations
-      .of(mqttTopic)
-      .map(({ topic }) => topic ?? this.#options.deadLetterTopic)
-  }
-
   isDeadLetterTopic(topic: string): boolean {
     return topic === this.#options.deadLetterTopic
+  }
+
+  /** Returns true if every message is written, and retained if it is to be. */
+  isIdle(): boolean {
+    return this.#waitingBytes === 0
   }
 
   /**
@@ -153,7 +128,7 @@ export class Forwarder {
    */
   hold(): void {
     this.#heldWrites ??= []
-    for (const endWait of this.#retryWaiters) endWait()
+    this.#deadLetters.retryNow()
   }
 
   release(): void {
@@ -166,9 +141,12 @@ export class Forwarder {
    * Writes a message to Kafka. `done` is called once each of its records is in its topic or in the
    * dead-letter topic.
    */
-  forward(message: MqttMessage, done: (isDeadLetter: boolean) => void): void {
+  forward(
+    message: MqttMessage,
+    done: (isDeadLetter: boolean) => void,
+    destinations = this.destinations.of(message.topic),
+  ): void {
     const payload = Buffer.from(message.payload)
-    const destinations = this.destinations.of(message.topic)
     // Each record has the MQTT topic in a header, and by default also as its key.
     const topicBytes = HEADER_WEIGHT + 2 * Buffer.byteLength(message.topic)
     const bytes = destinations.length * (payload.length + weightOf(message.headers) + topicBytes)
@@ -186,8 +164,8 @@ export class Forwarder {
     const write = (): void => {
       const finishRetain = message.retain ? this.#options.retain?.(message.topic) : undefined
       for (const destination of destinations) {
-        this.#write(message, payload, destination, (record) => {
-          isDeadLetter ||= record === null
+        this.#write(message, payload, destination, (record, isRejected) => {
+          isDeadLetter ||= isRejected
           // Retain the record of the first route, because that is the record that live subscribers
           // get.
           if (finishRetain === undefined || destination !== destinations[0]) finish()
@@ -200,9 +178,8 @@ export class Forwarder {
   }
 
   /**
-   * Returns the message to retain, in the form that live subscribers get, or null for a dead
-   * letter. An empty message always clears the retained message of its MQTT topic, even if it
-   * became a dead letter.
+   * Returns the message to retain, in the form that live subscribers get, or null if it has no
+   * record. An empty message always clears the retained message of its MQTT topic.
    */
   #retainedOf(
     { topic, qos, headers }: MqttMessage,
@@ -220,14 +197,14 @@ export class Forwarder {
   }
 
   /**
-   * Writes the record for one destination. Calls `finish` with the record once Kafka has
-   * acknowledged it, or with null if it became a dead letter.
+   * Writes the record for one destination. Calls `finish` once Kafka has acknowledged it or its
+   * dead letter. The record is null if the dead letter was split or discarded.
    */
   #write(
     message: MqttMessage,
     payload: Buffer,
     destination: Destination,
-    finish: (record: WrittenRecord | null) => void,
+    finish: (record: WrittenRecord | null, isRejected: boolean) => void,
   ): void {
     this.#received++
     const count = destination.route && this.#options.counts.of(destination.route)
@@ -240,10 +217,7 @@ export class Forwarder {
     const { topic: mqttTopic, mayCreate } = message
     if (typeof record === 'string') {
       if (record === NO_ROUTE) this.#options.unrouted?.(mqttTopic)
-      this.#sendToDeadLetterTopic({ topic: mqttTopic, payload, headers }, record, () =>
-        finish(null),
-      )
-      return
+      return this.#reject({ topic: mqttTopic, payload, headers }, record, finish)
     }
     const topic = destination.topic!
     const timestamp = this.#options.clock.now()
@@ -257,15 +231,26 @@ export class Forwarder {
         count!.out++
         count!.last = { topic, key: record.key }
         this.#options.written?.(topic)
-        finish({ topic, partition, offset, value: record.value, timestamp })
+        finish({ topic, partition, offset, value: record.value, timestamp }, false)
       } else if (this.#heldWrites !== null) {
         this.#rejected++
-        finish(null)
+        finish(null, true)
       } else if (!isClosed(error)) {
-        this.#sendToDeadLetterTopic({ topic: mqttTopic, payload, headers }, error.message, () =>
-          finish(null),
-        )
+        this.#reject({ topic: mqttTopic, payload, headers }, error.message, finish)
       }
+    })
+  }
+
+  #reject(
+    letter: DeadLetter,
+    reason: string,
+    finish: (record: WrittenRecord | null, isRejected: boolean) => void,
+  ): void {
+    const { delivers, written } = this.#options
+    const headers = delivers?.(letter.topic) ? [...letter.headers, DELIVERED] : letter.headers
+    void this.#sendToDeadLetterTopic({ ...letter, headers }, reason, (record) => {
+      if (record !== null) written?.(record.topic)
+      finish(record, true)
     })
   }
 
@@ -283,52 +268,17 @@ export class Forwarder {
     this.#received++
     const { key, value, headers } = record
     const letter = { topic: place, key, payload: Buffer.from(value ?? []), headers }
-    this.#sendToDeadLetterTopic(letter, `${reason} (${place})`, done)
+    void this.#sendToDeadLetterTopic(letter, `${reason} (${place})`, done)
   }
 
-  /**
-   * Writes a dead letter and retries until that succeeds, because a message is acknowledged only
-   * after it is stored somewhere.
-   */
-  #sendToDeadLetterTopic(from: DeadLetter, reason: string, finish: () => void): void {
-    const { producer, deadLetterTopic, rejected, clock, stalls } = this.#options
-    const { topic, payload, key = Buffer.from(topic) } = from
-    let { headers } = from
-    rejected(topic, reason)
-    const wait = stalls.begin('write', deadLetterTopic, topic)
-    const send = (value: Buffer, why: string): void => {
-      const error = { key: ERROR_HEADER, value: Buffer.from(why) }
-      const keptKey = value === payload ? key : (key?.subarray(0, OVERSIZED_PREFIX_BYTES) ?? null)
-      const record = { timestamp: clock.now(), key: keptKey, value, headers: [...headers, error] }
-      producer.send(deadLetterTopic, record, (error) => {
-        if (error === null || this.#heldWrites !== null) {
-          stalls.end(wait, error === null)
-          this.#rejected++
-          finish()
-        } else if (isTooLarge(error) && value === payload) {
-          headers = headers.filter((header) => header.key === TOPIC_HEADER)
-          // Retrying an oversized message would never succeed, so store its first bytes and its
-          // length instead.
-          const truncationReason = `${why}; the first ${OVERSIZED_PREFIX_BYTES} of ${value.length} bytes are kept`
-          send(value.subarray(0, OVERSIZED_PREFIX_BYTES), truncationReason)
-        } else if (!isClosed(error)) {
-          wait.cause = causeOf(error)
-          const endWait = (): void => {
-            if (this.#retryWaiters.delete(endWait)) send(value, why)
-          }
-          this.#retryWaiters.add(endWait)
-          clock.at(clock.monotonic() + DEAD_LETTER_RETRY_MS, endWait)
-        }
-      })
-    }
-    send(payload, reason)
+  async #sendToDeadLetterTopic(
+    letter: DeadLetter,
+    reason: string,
+    finish: (record: WrittenRecord | null) => void,
+  ): Promise<void> {
+    this.#options.rejected(letter.topic, reason)
+    const record = await this.#deadLetters.write(letter, reason)
+    this.#rejected++
+    finish(record)
   }
-}
-
-function isTooLarge(error: Error): boolean {
-  return error instanceof KafkaError && error.code.endsWith('_TOO_LARGE')
-}
-
-function isClosed(error: Error): boolean {
-  return error instanceof ClientError && error.code === 'CLOSED'
 }

@@ -26,6 +26,12 @@ export const RETAINED: RecordHeader = { key: 'mqtt.retain', value: Buffer.from('
  * the first record under the original MQTT topic.
  */
 export const COPY: RecordHeader = { key: 'mqtt.copy', value: Buffer.from('1') }
+/** Holds the reason why a message is a dead letter. */
+export const ERROR_HEADER = 'mqtt.error'
+/** Numbers the parts of a dead letter that is too large for one record, as in `2/3`. */
+export const PART_HEADER = 'mqtt.part'
+/** Marks a dead letter that a client of the MQTT port has published, and that subscribers get. */
+export const DELIVERED: RecordHeader = { key: 'mqtt.delivered', value: Buffer.from('1') }
 /** Holds the client ID of a publisher that has a No Local subscription. */
 export const PUBLISHER_HEADER = 'mqtt.client-id'
 /**
@@ -50,6 +56,7 @@ const NO_PROPERTY: ReadonlySet<string> = new Set([
   QOS_HEADER,
   RETAINED.key,
   COPY.key,
+  DELIVERED.key,
   PUBLISHER_HEADER,
   SOURCE_HEADER,
 ])

@@ -2,9 +2,9 @@
 // to Kafka, in the order of arrival [MQTT-4.6.0-2]. While too many are pending, the connection is
 // not read, so a slow Kafka cluster applies backpressure to the sender.
 import type { RecordHeader } from '../../../protocol/records/index.ts'
+import type { Destination } from './destinations.ts'
 import type { Forwarder, MqttMessage } from './forwarder.ts'
 import { headersOf } from './headers.ts'
-import { MAX_WAITING_MESSAGES } from './limits.ts'
 import type { PacketLink } from './protocol/packet-link.ts'
 import type { Publish } from './protocol/publish.ts'
 import { REASONS } from './protocol/reasons.ts'
@@ -17,13 +17,22 @@ interface PendingMessage {
   reasonCode: number | undefined
 }
 
+export interface IntakeOptions {
+  readonly forwarder: Forwarder
+  /** The number of unwritten messages at which the connection stops being read. */
+  readonly maxMessages: number
+  /** Returns the MQTT 5 reason code for a message that became a dead letter. Default: success. */
+  readonly deadLetterCode?: (topic: string) => number
+}
+
 export class Intake {
   /** Checks whether the sender may create a topic. Set after authentication. */
   mayCreate: MqttMessage['mayCreate']
   /** The header that identifies the sender. Set while the sender has a No Local subscription. */
   publisher: RecordHeader | undefined
   readonly #link: PacketLink
-  readonly #deadLetterReasonCode: number
+  readonly #maxMessages: number
+  readonly #deadLetterCode: IntakeOptions['deadLetterCode']
   readonly #forwarder: Forwarder
   /** The received messages, in the order of arrival. */
   #pending: PendingMessage[] = []
@@ -38,16 +47,9 @@ export class Intake {
   #waitsForRoom = false
   #onDrained: (() => void) | null = null
 
-  /**
-   * `deadLetterReasonCode` is the MQTT 5 reason code with which a message is acknowledged if it
-   * became a dead letter.
-   */
-  constructor(
-    link: PacketLink,
-    forwarder: Forwarder,
-    deadLetterReasonCode: number = REASONS.SUCCESS,
-  ) {
-    this.#deadLetterReasonCode = deadLetterReasonCode
+  constructor(link: PacketLink, { forwarder, maxMessages, deadLetterCode }: IntakeOptions) {
+    this.#maxMessages = maxMessages
+    this.#deadLetterCode = deadLetterCode
     this.#link = link
     this.#forwarder = forwarder
   }
@@ -74,20 +76,22 @@ export class Intake {
 
   /**
    * Forwards a message to Kafka. `acknowledging` is called just before the acknowledgement is sent,
-   * and also for QoS 0, which has no acknowledgement.
+   * and also for QoS 0, which has no acknowledgement. `destinations` defaults to all of its routes.
    */
-  take(packet: Publish, acknowledging?: () => void): void {
+  take(packet: Publish, acknowledging?: () => void, destinations?: readonly Destination[]): void {
     const { messageId, qos, topic, payload, retain } = packet
     const waiting: PendingMessage = { messageId, qos, acknowledging, reasonCode: undefined }
     this.#pending.push(waiting)
     const { mayCreate, publisher } = this
     let headers = headersOf(packet.ofFive)
     if (publisher !== undefined) headers = [...headers, publisher]
-    this.#forwarder.forward({ topic, payload, qos, retain, headers, mayCreate }, (isDeadLetter) => {
-      waiting.reasonCode = isDeadLetter ? this.#deadLetterReasonCode : REASONS.SUCCESS
+    const written = (isDeadLetter: boolean): void => {
+      waiting.reasonCode = (isDeadLetter && this.#deadLetterCode?.(topic)) || REASONS.SUCCESS
       this.#acknowledgeInOrder()
-    })
-    const mayRead = this.#pendingCount() < MAX_WAITING_MESSAGES && this.#forwarder.hasRoom()
+    }
+    const message = { topic, payload, qos, retain, headers, mayCreate }
+    this.#forwarder.forward(message, written, destinations)
+    const mayRead = this.#pendingCount() < this.#maxMessages && this.#forwarder.hasRoom()
     if (!mayRead) this.#pause()
     if (!this.#forwarder.isOverfull()) return
     this.#isHolding = true
@@ -98,7 +102,7 @@ export class Intake {
   pass({ messageId, qos }: Publish, reasonCode: number = REASONS.SUCCESS): void {
     this.#pending.push({ messageId, qos, acknowledging: undefined, reasonCode })
     this.#acknowledgeInOrder()
-    if (this.#pendingCount() >= MAX_WAITING_MESSAGES) this.#pause()
+    if (this.#pendingCount() >= this.#maxMessages) this.#pause()
   }
 
   /** Stops reading and calls `run` once all received messages are acknowledged. */
@@ -137,7 +141,7 @@ export class Intake {
 
   #resume(): void {
     if (!this.#isPaused || this.#isThrottled || this.#onDrained !== null) return
-    if (this.#pendingCount() > MAX_WAITING_MESSAGES / 2) return
+    if (this.#pendingCount() > this.#maxMessages / 2) return
     if (!this.#forwarder.hasRoom()) {
       if (this.#waitsForRoom) return
       this.#waitsForRoom = true

@@ -7,6 +7,7 @@ import { Client, Producer } from '../../client/index.ts'
 import type { CommandTarget } from '../../client/printed-command.ts'
 import type { Address, Network } from '../../net/network.ts'
 import { PeerLog } from '../../net/peer-log.ts'
+import { NO_ROUTE } from './destinations.ts'
 import { Forwarder, type ForwarderOptions, type Traffic } from './forwarder.ts'
 import { routeWarnings } from './route-warnings.ts'
 import { type AnyRoute, inputsOf, inboundRoutes } from './routes.ts'
@@ -40,6 +41,9 @@ export interface KafkaSideOptions {
   readonly facts?: () => Readonly<Record<string, number>>
   readonly logsRoutes?: boolean
   readonly unrouted?: ForwarderOptions['unrouted']
+  readonly delivers?: ForwarderOptions['delivers']
+  /** Returns true if a client has asked for an MQTT topic, so that it needs no route. */
+  readonly isExpected?: (topic: string) => boolean
   readonly retain?: ForwarderOptions['retain']
   readonly written?: ForwarderOptions['written']
 }
@@ -72,8 +76,7 @@ export class KafkaSide {
 
   constructor(options: KafkaSideOptions) {
     this.#options = options
-    const { network, clock, bootstrap, routes, deadLetterTopic, log, unrouted, retain, written } =
-      options
+    const { network, clock, bootstrap, routes, deadLetterTopic, log, isExpected } = options
     const clientId = 'samsa-mqtt'
     const { prefersBootstrap, warnOfMistake = (message) => log('warn', message) } = options
     const toKafka = { network, clock, bootstrap, prefersBootstrap, clientId }
@@ -83,7 +86,7 @@ export class KafkaSide {
     this.#producer = this.#createProducer()
     const deadLetterLog = new PeerLog(clock, (_level, line) => warnOfMistake(line))
     this.forwarder = new Forwarder({
-      clock,
+      ...options,
       warnOfMistake,
       producer: {
         send: (topic, record, delivered) => this.#producer.send(topic, record, delivered),
@@ -91,16 +94,11 @@ export class KafkaSide {
       stalls: this.stalls,
       counts: this.counts,
       routes: inboundRoutes(routes),
-      deadLetterTopic,
-      ...(unrouted === undefined ? {} : { unrouted }),
-      ...(retain === undefined ? {} : { retain }),
-      ...(written === undefined ? {} : { written }),
-      rejected: (topic, reason) =>
-        deadLetterLog.line(
-          'warn',
-          deadLetterTopic,
-          `Sending a message from ${topic} to the dead-letter topic ${deadLetterTopic}: ` + reason,
-        ),
+      rejected: (topic, reason) => {
+        if (reason === NO_ROUTE && isExpected?.(topic) === true) return
+        const what = `Sending a message from ${topic} to the dead-letter topic ${deadLetterTopic}`
+        deadLetterLog.line('warn', deadLetterTopic, `${what}: ${reason}`)
+      },
     })
     for (const warning of routeWarnings(routes)) warnOfMistake(warning)
     this.#scheduleReport()
@@ -136,6 +134,12 @@ export class KafkaSide {
     this.#producer.close()
     this.#producer = this.#createProducer()
     for (const { name } of (await client.metadata(null)).topics) client.invalidateTopic(name!)
+  }
+
+  /** Waits until the forwarded messages are written, or for at most `timeoutMs`. */
+  async flush(timeoutMs: number): Promise<void> {
+    const backoff = new Backoff(this.client.clock, { ...DRAIN, timeoutMs })
+    while (!this.forwarder.isIdle() && (await backoff.wait()));
   }
 
   #createProducer(): Producer {

@@ -27,6 +27,8 @@ export interface OutwardRoute {
   readonly text: string
   /** The route with normalized spaces, which identifies it in a saved position. */
   readonly name: string
+  /** The name without `retain`. */
+  readonly mapping: string
   readonly kafkaTopic: string
   readonly template: readonly (string | Placeholder)[]
   /** A filter that matches every MQTT topic that the route can publish to, and possibly others. */
@@ -57,10 +59,12 @@ export function parseOutwardRoute(
   const wrong = options.find(({ word }, index) => word !== 'retain' || index > 0)
   if (wrong !== undefined)
     fail(wrong.at, `unknown or repeated option '${wrong.word}': the only option is 'retain'`)
+  const mapping = `${name} <= ${source.word}`
   return {
     direction: 'out',
     text: text.trim(),
-    name: `${name} <= ${source.word}${options.length > 0 ? ' retain' : ''}`,
+    name: options.length > 0 ? `${mapping} retain` : mapping,
+    mapping,
     kafkaTopic: source.word,
     template,
     filter: filterOf(template),

@@ -13,3 +13,6 @@ export const RETAINED_TOPIC = 'mqtt-retained'
 export const SESSIONS_TOPIC = '__mqtt_sessions'
 
 export const DEFAULT_DEAD_LETTER_TOPIC = 'mqtt-dead-letters'
+
+/** The topic in which each bridge stores the routes of its last run. */
+export const BRIDGES_TOPIC = '__mqtt_bridges'

@@ -78,6 +78,18 @@ export function parseAnyRoute(text: string, where: string): AnyRoute {
   return parseOutwardRoute(text, invalidKafkaTopic, createFail(text, where))
 }
 
+/** Parses the routes that an earlier run has saved, and omits any that is not valid. */
+export function parseStoredRoutes(texts: readonly string[]): AnyRoute[] {
+  return texts.flatMap((text) => {
+    try {
+      return parseAnyRoute(text, 'Saved route')
+    } catch (error) {
+      if (error instanceof BadRoute) return []
+      throw error
+    }
+  })
+}
+
 /**
  * Returns a function that throws BadRoute. `where` starts the error message: `--route`, or a file
  * name and line number.

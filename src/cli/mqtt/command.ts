@@ -99,6 +99,7 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
       network: isSecure ? tlsNetwork(tls) : network,
       certificateAdvice: isSecure ? certificateAdvice(options) : undefined,
       clientId: options['client-id'] ?? 'samsa-mqtt',
+      isDefaultId: options['client-id'] === undefined,
       version,
       webSocket: place && { ...place, random: context.random },
       ...remote,

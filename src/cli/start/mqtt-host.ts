@@ -44,7 +44,7 @@ export function exposureWarning(
     ? ', as far as the ACLs of User:ANONYMOUS allow'
     : ''
   return (
-    `Devices need no password at ${urls.join(', ')}. Anyone on the network can read every topic ` +
-    `and write through the routes${limit}. To require a password, see docs/add-ons/mqtt-port.md.`
+    `Devices need no password at ${urls.join(', ')}. Anyone on the network can publish and ` +
+    `subscribe${limit}. To require a password, see docs/add-ons/mqtt-port.md.`
   )
 }

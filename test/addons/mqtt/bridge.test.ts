@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { startBridge } from '../../../src/addons/mqtt/bridge/bridge.ts'
 import { parseRoute } from '../../../src/addons/mqtt/routes.ts'
+import { createTopics } from '../../../src/client/admin.ts'
 import type { Listening } from '../../../src/net/network.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, recordsOf, until } from '../../support/broker-client.ts'
@@ -186,9 +187,40 @@ test('unsubscribes from filters of earlier routes that remain in the MQTT sessio
   expect(Math.max(...sizes)).toBe(8)
 })
 
+test.each([1_048_588, 2000])('keeps all bytes of a message above a limit of %i', async (limit) => {
+  const { bench, mqtt, texts } = await start(['a => t'], async (_, harness) => {
+    const configs = [{ name: 'max.message.bytes', value: String(limit) }]
+    const topics = ['t', 'dead'].map((name) => ({ name, numPartitions: 3, configs }))
+    await passing(harness, createTopics(await clientOf(harness), topics))
+  })
+  await until(bench, () => mqtt.subscriptions().length > 0)
+  const payloads = ['x', 'y'].map((letter) => `${letter.repeat(limit * 1.5)}.`)
+  for (const payload of payloads) mqtt.publish('a', payload)
+  await until(bench, () => mqtt.waiting.length === 0)
+  const parts = await texts('dead')
+  expect(parts.map(({ value }) => value).join('')).toBe(payloads.join(''))
+  const count = parts.length / 2
+  expect(parts.map(({ headers }) => headers.at(-1))).toEqual(
+    parts.map((_, index) => `mqtt.part=${(index % count) + 1}/${count}`),
+  )
+})
+
+test('reads a burst while Kafka is down, because its MQTT broker may not queue it', async () => {
+  const { bench, mqtt, bridge } = await start(['a => t'], (one) => (one.five = 'speaks'))
+  await until(bench, () => mqtt.subscriptions().length > 0)
+  expect(mqtt.received[0]).toMatchObject({ properties: { receiveMaximum: 65_535 } })
+  await bench.stop()
+  for (let sent = 1000; sent <= 8000; sent += 1000) {
+    for (let i = 0; i < 1000; i++) mqtt.publish('a', `${i}`)
+    await until(bench, () => bridge.traffic().received === sent)
+  }
+  expect(mqtt.waiting).toHaveLength(8000)
+})
+
 test.each([
   [2, 1, 'rejected the connection: the client id is not valid.'],
   [0, 128, 'rejected the subscription to a.'],
+  [0, 0, 'grants only QoS 0 for a, so messages could be lost. Allow QoS 1 there.'],
 ])(
   'with return code %i and granted QoS %i, the bridge fails with the reason',
   async (code, granted, why) => {

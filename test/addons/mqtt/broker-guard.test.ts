@@ -72,7 +72,7 @@ async function start(more: string[] = [], messageMs = 0) {
     random: seededRandom(3),
     address: { host: 'localhost', port: 1883 },
     bootstrap: [{ host: 'localhost', port: 9092 }],
-    routes: ['kafka/# => a1', 'both => a1 continue', 'both => b1', '+/# => {1}'].map((route) =>
+    routes: ['both => a1 continue', 'both => b1', '+/# => {1}', '# => a1'].map((route) =>
       parseRoute(route, ''),
     ),
     deadLetterTopic: 'dead',
@@ -254,16 +254,14 @@ describe('subscribers', () => {
   test('get no record whose mqtt.topic header is routed to a different Kafka topic', async () => {
     const { bench, device, timeUntil } = await start()
     const [alice, bob] = [await device('alice'), await device('bob')]
-    await bob.subscribe('b1/#', 'kafka/b1', 'a1/#')
+    await bob.subscribe('b1/#', 'a1/#')
     const producer = new Producer({ client: await clientOf(bench) })
     for (const topic of ['b1/order', 'a1/order']) {
       const headers = [{ key: 'mqtt.topic', value: Buffer.from(topic) }]
       const record = { timestamp: 1, key: null, value: Buffer.from('x'), headers, partition: 0 }
       producer.send('a1', record, () => undefined)
     }
-    alice.publish('kafka/b1', 'forged', 1, true)
-    await timeUntil(() => alice.acknowledged().length === 1 && bob.messages.length > 0)
-    await bob.subscribe('kafka/#')
+    await timeUntil(() => bob.messages.length > 0)
     alice.publish('a1/last', 'y')
     await timeUntil(() => bob.messages.includes('a1/last y'))
     expect(bob.messages).toEqual(['a1/order x', 'a1/last y'])

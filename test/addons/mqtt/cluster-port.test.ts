@@ -120,7 +120,7 @@ test('the sessions topic has three replicas in a three-node cluster', async () =
   await port.device().connect('a', { ...as('alice'), clean: false })
   const copies = () => [1, 2, 3].map((node) => bench.valuesOnDisk(node, '__mqtt_sessions-0').length)
   await bench.pass(1500)
-  expect(copies()).toEqual([1, 1, 1])
+  expect(copies()).toEqual([2, 2, 2])
 })
 
 test('a node without permission for the sessions topic still serves persistent sessions', async () => {

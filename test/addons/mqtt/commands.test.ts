@@ -38,7 +38,7 @@ test("publishes a record under its route's MQTT topic, and does not ingest it ag
   await write('commands', ['a open', 'b close', ' nobody'])
   await pass(2000)
   expect(a.messages).toEqual(['d/a/cmd open'])
-  expect(wide.messages).toEqual(['d/a/cmd open', 'd/b/cmd close', 'kafka/commands nobody'])
+  expect(wide.messages).toEqual(['d/a/cmd open', 'd/b/cmd close'])
   expect(port.traffic().received).toBe(0)
   expect(said.join()).toContain('skipped a record: the record has no key')
 })
@@ -62,7 +62,7 @@ test('ignores an mqtt.topic header that is not a valid MQTT topic', async () => 
     await write('all', ['k v'], { 'mqtt.topic': name })
   }
   await pass(1000)
-  expect(wide.messages).toEqual(['kafka/all v', 'kafka/all v', 'kafka/all v', 'fine v'])
+  expect(wide.messages).toEqual(['fine v'])
 })
 
 test('delivers a transactional command only when its transaction commits', async () => {

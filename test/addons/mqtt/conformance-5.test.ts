@@ -93,7 +93,7 @@ const BUILT_SO: Record<string, string> = {
 }
 
 /** Deviations, which docs/add-ons/mqtt.md lists. */
-const NOT_KEPT = '3.1.2-8 3.3.2-17 3.8.4-8 4.4.0-1 4.6.0-6'
+const NOT_KEPT = '3.3.2-17 3.8.4-8 4.4.0-1 4.6.0-6'
 
 const RESUME = { clean: false }
 const HOUR = { sessionExpiryInterval: 3600 }
@@ -593,7 +593,7 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
     takesOver,
   ],
   ['3.1.2-4 3.1.2-5 3.1.2-6 3.1.2-23 3.1.4-4 3.2.2-2 3.2.2-3 4.1.0-2', 'sessions expire', sessions],
-  ['3.1.2-7 3.1.2-10 3.1.2-14 3.1.2-15 3.1.3-10 3.14.4-3', 'wills', wills],
+  ['3.1.2-7 3.1.2-8 3.1.2-10 3.1.2-14 3.1.2-15 3.1.3-10 3.14.4-3', 'wills', wills],
   ['3.1.3-9', 'a will waits for its delay, or the end of its session', delaysWills],
   ['3.1.2-22 3.2.2-22 3.12.4-1', 'silent clients are disconnected', staysAlive],
   ['3.1.2-24 3.1.2-25 3.2.2-15', 'no packet is larger than its receiver allows', keepsSizes],

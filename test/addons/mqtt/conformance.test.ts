@@ -75,7 +75,7 @@ const BUILT_SO: Record<string, string> = {
 }
 
 /** Deviations, which docs/add-ons/mqtt.md lists. */
-const NOT_KEPT = '3.1.2-8 3.8.4-6 4.4.0-1 4.6.0-6 4.7.1-2 4.7.1-3 4.8.0-1'
+const NOT_KEPT = '3.8.4-6 4.4.0-1 4.6.0-6 4.7.1-2 4.7.1-3 4.8.0-1'
 
 /** Builds a CONNECT with these flags and these raw bytes after the client id. */
 const connect = (flags: number, ...rest: number[]): Buffer =>
@@ -385,7 +385,11 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
     'empty and non-retained messages are not stored as retained',
     retained,
   ],
-  ['3.1.2-10 3.1.2-12 3.1.2-16 3.14.4-3', 'a will that is not retained', withWill(1, false)],
+  [
+    '3.1.2-8 3.1.2-10 3.1.2-12 3.1.2-16 3.14.4-3',
+    'a will that is not retained',
+    withWill(1, false),
+  ],
   ['3.1.2-17', 'a will that is retained', withWill(0, true)],
   ['3.1.2-24 3.12.4-1', 'silent clients are disconnected', staysAlive],
   [

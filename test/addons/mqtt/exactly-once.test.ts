@@ -119,7 +119,7 @@ describe.each([4, 5] as const)('protocol level %i', (version) => {
   })
 
   test.each(['stop', 'kill'] as const)(
-    'loses nothing after a %s, although the client still holds packet identifiers',
+    'loses and repeats nothing after a %s, although the client still holds packet identifiers',
     async (how) => {
       const { resume, publisher, pass, restart, port } = await setUp(version)
       const receiver = new Receiver()
@@ -142,7 +142,7 @@ describe.each([4, 5] as const)('protocol level %i', (version) => {
       await pass(1500)
       await restart(port, how)
       await exchange(await resume('reader', MANUAL))
-      expect(receiver.delivered).toEqual(['0', '1', '2', '3', '1', '2', '3', '4', '5'])
+      expect(receiver.delivered).toEqual(['0', '1', '2', '3', '4', '5'])
     },
   )
 
@@ -308,13 +308,10 @@ test('a Kafka producer chooses QoS 2 with a header', async () => {
   const { resume, write, pass } = await setUp(4, ['d/{key} <= commands'])
   const reader = await resume('reader')
   await reader.subscribe(exactlyOnce('#'))
-  for (const topic of ['commands', 'other']) {
-    await write(topic, ['a plain'])
-    for (const qos of ['1', '2']) await write(topic, [`a ${qos}`], { 'mqtt.qos': qos })
-    await pass(1500)
-  }
-  const expected = ['plain with 1', '1 with 1', '2 with 2']
-  expect(levels(reader)).toEqual([...expected, ...expected])
+  await write('commands', ['a plain'])
+  for (const qos of ['1', '2']) await write('commands', [`a ${qos}`], { 'mqtt.qos': qos })
+  await pass(1500)
+  expect(levels(reader)).toEqual(['plain with 1', '1 with 1', '2 with 2'])
 })
 
 test('a record with several MQTT topics is not repeated when the inbox fills up', async () => {

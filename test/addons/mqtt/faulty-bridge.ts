@@ -28,7 +28,8 @@ export async function prepareBridge(isFive = true) {
   const hidden = new Set<string>()
   const arrived = (request) => {
     if (request.clientId !== 'samsa-mqtt') return null
-    const isMetadata = request.api.name === 'Metadata'
+    // The list of all topics is already encoded, so it has no faults.
+    const isMetadata = request.api.name === 'Metadata' && request.request.topics !== null
     return (
       faults.meet(request) ??
       (isMetadata ? { response: (one) => withFaults(one, offline, hidden) } : null)
@@ -43,7 +44,7 @@ export async function prepareBridge(isFive = true) {
   const existing = new Set<string>()
   const stored = new Set<string>()
   const done = <Value>(work: Promise<Value>) => passing(harness, work)
-  const launch = (routes, log) =>
+  const launch = (routes, log, more = {}) =>
     startBridge({
       network,
       clock,
@@ -51,7 +52,7 @@ export async function prepareBridge(isFive = true) {
       routes: routes.map((route) => parseAnyRoute(route, '--route')),
       deadLetterTopic: 'dead',
       log,
-      mqtt: { network, address: { host: 'localhost', port: 1883 }, clientId: 'bridge' },
+      mqtt: { network, address: { host: 'localhost', port: 1883 }, clientId: 'bridge', ...more },
       failed: (message) => log('error', message),
     })
   async function collect(topic) {
@@ -74,8 +75,8 @@ export async function prepareBridge(isFive = true) {
     done,
     create,
     warnings: () => lines.filter(({ level }) => level !== 'info').map(({ text }) => text),
-    start: (routes = ROUTES) =>
-      launch(routes, (level, text) => lines.push({ level, text, at: clock.monotonic() })),
+    start: (routes = ROUTES, more = {}) =>
+      launch(routes, (level, text) => lines.push({ level, text, at: clock.monotonic() }), more),
     startSecond: () => launch(['other/+ => doors'], () => {}),
     async remove(topic) {
       if (topic !== 'commands') await collect(topic)

@@ -126,9 +126,7 @@ describe('permissions on Kafka topics', () => {
     ann.publish('phones/a', 'retained', 1, true)
     await until(bench, () => ann.acknowledged().length === 2)
     const bob = await device().connect('bob', login('bob'))
-    expect(await bob.subscribe('cars/a/obd', 'kafka/obd', 'phones/a', '#')).toEqual([
-      0x80, 0x80, 1, 1,
-    ])
+    expect(await bob.subscribe('cars/a/obd', 'phones/a', '#')).toEqual([0x80, 1, 1])
     ann.publish('cars/a/obd', 'secret')
     ann.publish('phones/a', 'open')
     await until(bench, () => bob.messages.includes('phones/a open'))
@@ -145,11 +143,11 @@ describe('after a restart', () => {
     }
     await restart(port)
     const awake = await device().connect('awake', kept)
-    for (const topic of ['obd', 'phones']) {
-      await write(topic, ['k v'])
+    for (const [topic, name] of Object.entries({ obd: 'cars/a/obd', phones: 'phones/a' })) {
+      await write(topic, ['k v'], { 'mqtt.topic': name })
       await pass(1500)
     }
-    expect(awake.messages).toEqual(['kafka/phones v'])
+    expect(awake.messages).toEqual(['phones/a v'])
   })
 
   test('an anonymous session does not lock out a device that now authenticates', async () => {

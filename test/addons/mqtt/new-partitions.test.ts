@@ -34,12 +34,17 @@ test('messages use the new partitions after a minute, and all subscribers get th
 
 test('subscribers read a partition that was added while the port was stopped', async () => {
   const { bench, client, device, pass, port, restart } = await startWithOnePartition()
-  await (await device().connect('asleep', KEPT)).subscribe('kafka/obd')
+  await (await device().connect('asleep', KEPT)).subscribe('cars/#')
   await restart(port, 'stop', async () => {
     await passing(bench, increasePartitions(client, ['obd'], 2))
-    await passing(bench, produce(client, 'obd', [{ ...recordsFrom(['k new'])[0]!, partition: 1 }]))
+    await passing(
+      bench,
+      produce(client, 'obd', [
+        { ...recordsFrom(['k new'], { 'mqtt.topic': 'cars/9' })[0]!, partition: 1 },
+      ]),
+    )
   })
   const back = await device().connect('asleep', KEPT)
   await pass(2000)
-  expect(back.messages).toEqual(['kafka/obd new'])
+  expect(back.messages).toEqual(['cars/9 new'])
 })

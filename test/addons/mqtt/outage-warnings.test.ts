@@ -9,7 +9,7 @@ import { fullTest } from '../../support/full-test.ts'
 const warningsIn = (lines: string[]) => lines.filter((line) => line.startsWith('Cannot read from'))
 
 test('warns once when fetches for subscribers keep failing', async () => {
-  const { bench, device, write, pass, said } = await start()
+  const { bench, device, write, pass, said } = await start(['kafka/t <= t'])
   await write('t', ['k before'])
   const reader = await device().connect('reader')
   await reader.subscribe('kafka/t')
@@ -24,7 +24,7 @@ test('warns once when fetches for subscribers keep failing', async () => {
 })
 
 test('warns when a returning subscriber cannot catch up', async () => {
-  const { bench, device, write, pass, said } = await start()
+  const { bench, device, write, pass, said } = await start(['kafka/t <= t'])
   await write('t', ['k before'])
   const asleep = await device().connect('asleep', { clean: false })
   await asleep.subscribe('kafka/t')
@@ -47,7 +47,7 @@ test('warns when a returning subscriber cannot catch up', async () => {
 })
 
 test.each(['Metadata', 'ListOffsets'])('warns once when %s blocks a subscription', async (api) => {
-  const { bench, device, write, pass, said } = await start()
+  const { bench, device, write, pass, said } = await start(['kafka/t <= t'])
   await write('t', ['k before'])
   const reader = await device().connect('reader')
   const recover = failRequests(api)
@@ -59,7 +59,7 @@ test.each(['Metadata', 'ListOffsets'])('warns once when %s blocks a subscription
 })
 
 fullTest('a message survives an outage of two hours, and is written once', async () => {
-  const { bench, device, values, pass, said } = await start()
+  const { bench, device, values, pass, said } = await start(['kafka/t <= t'])
   const car = await device().connect('car', { keepalive: 0 })
   car.publish('cars/a/obd', 'before')
   await until(bench, () => car.acknowledged().length === 1)

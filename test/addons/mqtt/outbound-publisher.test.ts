@@ -104,16 +104,19 @@ test('a record without a valid MQTT topic becomes a dead letter and blocks no ot
   ])
 })
 
-test('does not ingest messages that it published, and logs the excluded filters', async () => {
-  const { bench, mqtt, run, write, pass, records, said } = await start([OUT, '# => all'])
+test('in MQTT 3.1.1, drops its own messages and no others', async () => {
+  const { bench, mqtt, run, write, pass, records } = await start([OUT, '# => all'])
   run()
   await write(['a open'])
   await until(bench, () => mqtt.published.length === 1)
-  mqtt.publish('d/a/ack', 'opened')
+  mqtt.publish('d/a/cmd', 'opened')
+  mqtt.publish('d/a/cmd', 'open')
   await pass(2000)
-  expect(await records('all')).toEqual(['d/a/ack opened mqtt.topic=d/a/ack'])
+  expect(await records('all')).toEqual([
+    'd/a/cmd opened mqtt.topic=d/a/cmd',
+    'd/a/cmd open mqtt.topic=d/a/cmd',
+  ])
   expect(mqtt.waiting).toEqual([])
-  expect(said.join()).toContain('Ignoring incoming messages on d/+/cmd')
 })
 
 test('does not republish an ingested message under the same MQTT topic', async () => {
@@ -304,19 +307,6 @@ test('logs the counts of each route, and mentions an idle route once', async () 
     [`Route '${routes[1]}'`, { in: 2, out: 1, lastTopic: 'obd', lastKey: 'a' }],
   ])
   expect(said.filter((line) => line.includes('nothing'))).toEqual([expect.stringContaining('gsp')])
-})
-
-test('warns if the committed offsets belong to other routes', async () => {
-  const { run, write, pass, said } = await start()
-  const warnings: number[] = []
-  for (const route of [OUT, OUT.replace('<=', ' <= '), `${OUT} retain`, OUT, OUT]) {
-    await write(['a 1'])
-    const running = run([route])
-    await pass(2000)
-    await running.stop()
-    warnings.push(said.splice(0).filter((line) => line.includes('is new')).length)
-  }
-  expect(warnings).toEqual([0, 0, 1, 1, 0])
 })
 
 test('imports the retained messages again only if Kafka has lost them', async () => {

@@ -40,29 +40,41 @@ fullTest(
   },
 )
 
-test('subscribers get routed messages from Kafka, and other records under kafka/TOPIC', async () => {
-  const { bench, device, client } = await start()
-  const wide = await device().connect('wide')
-  const narrow = await device().connect('narrow')
-  expect(await wide.subscribe('#')).toEqual([1])
-  expect(await narrow.subscribe('cars/v1/+', 'kafka/plain')).toEqual([1, 1])
-  const one = await device().connect('one')
-  one.publish('cars/v1/obd', 'a')
-  one.publish('cars/v2/obd', 'b')
-  one.publish('nowhere', 'c')
-  // The `mqtt.topic` header that another bridge wrote applies only in topics that this port routes
-  // to.
-  const headers = [{ key: 'mqtt.topic', value: Buffer.from('cars/v1/obd') }]
-  const record = { key: null, value: Buffer.from('d'), headers }
-  await passing(bench, produce(client, 'plain', [record]))
-  await until(bench, () => wide.messages.length === 4 && narrow.messages.length === 2)
-  expect(wide.messages.toSorted()).toEqual([
-    'cars/v1/obd a',
-    'cars/v2/obd b',
-    'kafka/dead c',
-    'kafka/plain d',
-  ])
-  expect(narrow.messages.toSorted()).toEqual(['cars/v1/obd a', 'kafka/plain d'])
+test.each(['cars/+/obd => obd', 'cars/+/# => {1}'])(
+  'with %s, subscribers get the messages of clients and no other record',
+  async (route) => {
+    const { device, write, pass } = await start([route, 'kafka/shown <= shown'])
+    const wide = await device().connect('wide')
+    expect(await wide.subscribe('#')).toEqual([1])
+    const one = await device().connect('one')
+    one.publish('cars/v1/obd', 'a')
+    one.publish('nowhere', 'b')
+    await write('shown', ['k c'])
+    await write('payments', ['k secret'])
+    for (const topic of ['cars/v1/obd', 'nowhere'])
+      await write('payments', ['k derived'], { 'mqtt.topic': topic, 'mqtt.delivered': '1' })
+    await write('dead', ['k bridged'], { 'mqtt.topic': 'nowhere', 'mqtt.error': 'no route' })
+    await pass(2500)
+    expect(wide.messages.toSorted()).toEqual(['cars/v1/obd a', 'kafka/shown c', 'nowhere b'])
+  },
+)
+
+test('a message without a route is reported unless a client has asked for its topic', async () => {
+  const { device, pass, said, values } = await start()
+  const [app, explorer] = [await device().connectFive('app'), await device().connect('explorer')]
+  const one = await device().connectFive('one')
+  await app.subscribe('cars/+/status')
+  one.publish('cars/v1/status', 'online', 1, false, { userProperties: { by: 'one' } })
+  await pass(500)
+  expect(app.published()).toMatchObject([{ payload: 'online' }])
+  expect(app.published()[0].properties).toEqual({ userProperties: { by: 'one' } })
+  expect(await one.packet('puback')).toMatchObject({ reasonCode: 0 })
+  expect(said).toEqual([])
+  await explorer.subscribe('#')
+  one.publish('cars/v1/odb', 'typo')
+  await pass(500)
+  expect(said).toEqual([expect.stringContaining('cars/v1/odb to the dead-letter topic')])
+  expect(await values('dead')).toEqual(['online', 'typo'])
 })
 
 test.each([
@@ -91,7 +103,7 @@ test('a subscription made while Kafka is down gets new messages but no old ones'
   const one = await device().connect('one')
   one.publish('cars/a/obd', 'old')
   await until(bench, () => one.acknowledged().length === 1)
-  await (await device().connect('other')).subscribe('kafka/other')
+  await (await device().connect('other')).subscribe('other')
   await bench.stop()
   const reader = await device().connect('reader')
   const subscribed = reader.subscribe('cars/#')
@@ -236,18 +248,40 @@ fullTest(
   },
 )
 
-test('a will is not sent after DISCONNECT, nor when the port is closed', async () => {
-  const { bench, device, port } = await start()
-  const will = { topic: 'cars/x/obd', payload: 'lost', qos: 1 as const, retain: false }
-  const [one, two] = [
-    await device().connect('one', { will }),
-    await device().connect('two', { will }),
-  ]
-  one.link.send({ cmd: 'disconnect' })
-  await until(bench, () => one.isClosed)
-  await passing(bench, port.stop())
-  await until(bench, () => two.isClosed)
-  expect(port.traffic().received).toBe(0)
+test('a shutdown publishes the wills, also delayed ones, except after DISCONNECT', async () => {
+  const { bench, device, port, restart, pass } = await start()
+  const will = (id, properties = {}) => ({
+    will: { topic: `cars/${id}/obd`, payload: 'lost', qos: 1, retain: true, properties },
+  })
+  const polite = await device().connect('polite', will('polite'))
+  await device().connect('connected', will('connected'))
+  const delay = will('delayed', { willDelayInterval: 600 })
+  const delayed = await device().connectFive('delayed', { sessionExpiryInterval: 3600 }, delay)
+  polite.link.send({ cmd: 'disconnect' })
+  delayed.link.destroy(null)
+  await until(bench, () => polite.isClosed && port.connections() === 1)
+  await restart(port)
+  const reader = await device().connect('reader')
+  await reader.subscribe('#')
+  await pass(500)
+  expect(reader.messages.toSorted()).toEqual(['cars/connected/obd lost', 'cars/delayed/obd lost'])
+})
+
+test('writes a QoS 2 message once across a stop, and forgets its identifier at a crash', async () => {
+  const { device, values, port, restart, pass } = await start()
+  async function send(payload, { releases }) {
+    const till = await device().connect('till', { clean: false })
+    const messageId = till.publish('cars/a/obd', payload, 2)
+    await till.packet('pubrec')
+    if (releases) till.link.send({ cmd: 'pubrel', messageId })
+    await pass(20)
+  }
+  await send('first', { releases: false })
+  const second = await restart(port)
+  await send('first', { releases: true })
+  await restart(second, 'kill')
+  await send('second', { releases: true })
+  expect(await values('obd')).toEqual(['first', 'second'])
 })
 
 test('writes a QoS 2 message once, even if the device resends it before PUBREL', async () => {

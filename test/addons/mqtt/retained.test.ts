@@ -41,7 +41,7 @@ test('live and later subscribers get the value that the route extracts', async (
   expect(await served(on)).toEqual(['temp/hall 21.5'])
 })
 
-test('a dead letter is not retained, and does not replace the retained message', async () => {
+test('a dead letter is retained whole, like any other message', async () => {
   const on = await start(['temp/+ => temp value=$.t', 'small/+ => small'], (bench, client) => {
     const configs = [{ name: 'max.message.bytes', value: '300' }]
     const small = { name: 'small', numPartitions: 1, replicationFactor: 1, configs }
@@ -54,8 +54,22 @@ test('a dead letter is not retained, and does not replace the retained message',
   one.publish('small/a', 'x'.repeat(1000), 1, true)
   await until(on.bench, () => one.acknowledged().length === 4)
   expect(on.port.traffic().rejected).toBe(3)
-  expect(await served(on)).toEqual(['temp/hall 1'])
-  expect(await on.values('mqtt-retained')).toEqual(['1'])
+  const expected = [`small/a ${'x'.repeat(1000)}`, 'temp/hall not JSON', 'unrouted x']
+  expect((await served(on)).toSorted()).toEqual(expected)
+})
+
+test('an update that exceeds the limit clears the older retained message', async () => {
+  const records = Array.from({ length: 67 }, (_, i) => `big/${i} ${'x'.repeat(999_000)}`)
+  const on = await start(['# => all'], async (bench, client) => {
+    const topic = { name: 'mqtt-retained', numPartitions: 1 }
+    await passing(bench, createTopics(client, [topic]))
+    await passing(bench, produce(client, topic.name, recordsFrom([...records, 'state old'])))
+  })
+  const one = await on.device().connect('one')
+  expect(await served(on, 'state')).toEqual(['state old'])
+  one.publish('state', 'x'.repeat(500_000), 1, true)
+  await one.packet('puback')
+  expect(await served(on, 'state')).toEqual([])
 })
 
 test('an empty message clears in publishing order, even if it is a dead letter', async () => {
@@ -214,7 +228,6 @@ test.each(['typo/{key} <= limits retain', 'temp/{key} <= limits'])(
     await on.write('limits', ['hall 3'])
     await on.pass(2000)
     expect(resumed.published().map(({ payload }) => String(payload))).toEqual(['3'])
-    expect(on.said.join().includes('was removed')).toBe(before.endsWith('retain'))
   },
 )
 

@@ -1,7 +1,10 @@
 // Provokes the warnings about a second run of the port or the bridge, and follows their advice.
 import { expect, test } from 'vitest'
+import { Codecs } from '../../../protocol/records/index.ts'
 import { ALL_PERMISSIONS } from '../../../src/addons/mqtt/port/guard.ts'
+import { Consumer } from '../../../src/client/index.ts'
 import { commitOffsets } from '../../../src/client/group-offsets.ts'
+import { FakeMqttBroker } from './fake-mqtt-broker.ts'
 import { prepareBridge } from './faulty-bridge.ts'
 import { start } from './own-port.ts'
 
@@ -29,43 +32,19 @@ async function withQueuedCommand(filter, guard?) {
   return { write: world.write, said: world.said, visit, restart }
 }
 
-test.each(['cmd/d7', '$share/g/cmd/d7'])('the queue of %s waits for its route', async (filter) => {
-  const { write, visit, restart } = await withQueuedCommand(filter)
-  expect(await restart('# => mqtt')).toEqual([expect.stringMatching(/topic commands .*d7/)])
-  await write('commands', ['d7 meanwhile'])
-  expect(await visit('watcher', true, '#')).toEqual([])
-  expect(await visit('d7', false)).toEqual([])
-  expect(await restart(COMMANDS)).toEqual([])
-  expect(await visit('d7', false)).toEqual(['cmd/d7 queued', 'cmd/d7 meanwhile'])
-})
-
-test('a clean session discards the messages that have no route', async () => {
-  const { visit, restart } = await withQueuedCommand('cmd/d7')
-  expect(await restart('# => mqtt')).toHaveLength(1)
-  await visit('d7', true)
-  expect(await restart('# => mqtt')).toEqual([])
-})
-
-test.each(['d7', 'other'])(
-  'a kept position repeats nothing for a new subscription of %s',
-  async (id) => {
-    const { write, visit, restart } = await withQueuedCommand('cmd/d7')
-    await restart('# => mqtt')
-    await visit(id, false, 'kafka/commands')
-    await write('commands', ['d7 new'])
-    expect(await visit(id, false)).toEqual(['kafka/commands new'])
-    await restart('# => mqtt')
-    expect(await visit(id, false)).toEqual([])
+test.each(['cmd/d7', '$share/g/cmd/d7'])(
+  'a removed route delivers the queue of %s, and later records when it returns',
+  async (filter) => {
+    const { write, visit, restart } = await withQueuedCommand(filter)
+    expect(await restart('# => mqtt')).toEqual([])
+    await write('commands', ['d7 meanwhile'])
+    expect(await visit('late', false, '#')).toEqual([])
+    expect(await visit('d7', false)).toEqual(['cmd/d7 queued'])
+    expect(await restart(COMMANDS)).toEqual([])
+    expect(await visit('d7', false)).toEqual(['cmd/d7 meanwhile'])
+    expect(await visit('late', false)).toEqual([])
   },
 )
-
-test.each([0, 1])('a new subscription that skips %i kept records warns as often', async (count) => {
-  const { write, said, visit, restart } = await withQueuedCommand('cmd/d7')
-  await restart('# => mqtt')
-  if (count > 0) await write('commands', ['d7 unread'])
-  await visit('other', false, '#')
-  expect(said.filter((line) => line.includes('commands past unread'))).toHaveLength(count)
-})
 
 test('warns if an ACL discards queued messages at the start', async () => {
   const permissions = { ...ALL_PERMISSIONS }
@@ -121,9 +100,76 @@ test('unpublished records wait for their route', async () => {
   const { run, command, mqtt } = await afterOneCommand()
   expect(await run(['cmd/{key} <= lamps'])).toEqual([])
   await command('d7', '2')
-  expect(await run(['cmd/{key} <= lamps'])).toEqual([expect.stringContaining('topic commands')])
+  expect(await run(['cmd/{key} <= lamps'])).toEqual([])
   expect(await run([COMMANDS])).toEqual([])
   expect(mqtt.published).toEqual(['cmd/d7 1', 'cmd/d7 2'])
+})
+
+test('a bridge with the default ID refuses the group of another MQTT broker', async () => {
+  const world = await afterOneCommand()
+  const { clock, network } = world.harness
+  const other = await FakeMqttBroker.start(clock, network, 1884)
+  async function runAt(host, port, more) {
+    world.lines.length = 0
+    const bridge = world.start([COMMANDS], { address: { host, port }, isDefaultId: true, ...more })
+    await world.pass(1000)
+    await world.done(bridge.stop())
+    return world.warnings()
+  }
+  expect(await runAt('127.0.0.1', 1883, {})).toEqual([])
+  await world.command('d7', '2')
+  expect(await runAt('localhost', 1884, {})).toEqual([
+    expect.stringMatching(/broker at localhost:1883.*--client-id/),
+  ])
+  expect(other.received).toEqual([])
+  expect(await runAt('localhost', 1884, { isDefaultId: false, clientId: 'site-b' })).toEqual([])
+  expect(await runAt('localhost', 1883, {})).toEqual([])
+  for (const one of [world.mqtt, other]) expect(one.published).toEqual(['cmd/d7 1', 'cmd/d7 2'])
+})
+
+test('of two bridges whose MQTT brokers have one address, the later one stops', async () => {
+  const world = await prepareBridge()
+  const { clock, network } = world.harness
+  await FakeMqttBroker.start(clock, network, 1884)
+  const connect = (_, ...rest) => network.connect({ host: 'localhost', port: 1884 }, ...rest)
+  world.start([COMMANDS], { isDefaultId: true })
+  await world.pass(1100)
+  world.start([COMMANDS], { isDefaultId: true, network: { connect } })
+  for (const value of ['1', '2', '3', '4']) {
+    await world.pass(1000)
+    await world.command('d7', value)
+  }
+  expect(world.lines.filter(({ level }) => level === 'error')).toMatchObject([
+    { text: expect.stringMatching(/Another running bridge.*--client-id/) },
+  ])
+})
+
+test('a bridge that may not save its routes says so once, and works', async () => {
+  const { run, faults, command, mqtt } = await afterOneCommand()
+  faults.add({ api: 'Produce', then: { error: 'TOPIC_AUTHORIZATION_FAILED' } })
+  await command('d7', '2')
+  expect(await run([COMMANDS, 'lamp <= lamps', 'in/# => doors'])).toEqual([
+    expect.stringContaining('CREATE, READ and WRITE'),
+  ])
+  expect(mqtt.published).toEqual(['cmd/d7 1', 'cmd/d7 2'])
+})
+
+test("treats Mosquitto's response to an oversized message as a rejection", async () => {
+  const { run, command, mqtt } = await afterOneCommand()
+  mqtt.reasonOf = (payload) => (payload === 'large' ? 0x95 : 0)
+  for (const value of ['large', '2']) await command('d7', value)
+  expect(await run([COMMANDS])).toEqual([expect.stringMatching(/dead-letter.*\(0x95\)/)])
+  expect(mqtt.published).toEqual(['cmd/d7 1', 'cmd/d7 large', 'cmd/d7 2'])
+})
+
+test('continues from a commit of 0.10.0, which names only the routes', async () => {
+  const { start, pass, command, done, client, mqtt } = await prepareBridge()
+  for (const value of ['1', '2']) await command('d7', value)
+  const commit = { topic: 'commands', partition: 0, offset: 1, metadata: 'routes 79866a91' }
+  await done(new Consumer({ client, groupId: 'bridge', codecs: new Codecs() }).commit([commit]))
+  start([COMMANDS], { isDefaultId: true })
+  await pass(1000)
+  expect(mqtt.published).toEqual(['cmd/d7 2'])
 })
 
 test('warns of $share only next to an outbound route', async () => {

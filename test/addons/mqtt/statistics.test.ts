@@ -19,7 +19,7 @@ test('a subscriber gets all statistics at once, and the changed ones every ten s
   sleeper.link.destroy(null)
   one.publish('a', 'four', 1, true)
   one.publish('$SYS/broker/version', 'forged', 1, true)
-  await until(bench, () => wide.messages.length === 2)
+  await until(bench, () => wide.messages.length === 1)
   const reader = await device().connect('reader')
   await reader.subscribe('$SYS/#')
   await pass(100)
@@ -35,7 +35,7 @@ test('a subscriber gets all statistics at once, and the changed ones every ten s
     'retained messages/count': '1',
     'publish/messages/received': '2',
     'publish/bytes/received': '10',
-    'publish/messages/sent': '2',
+    'publish/messages/sent': '1',
   })
   bench.advance(10_000)
   // Two messages in ten seconds are 12 per minute, which the moving average weights by 1 -
@@ -48,5 +48,5 @@ test('a subscriber gets all statistics at once, and the changed ones every ten s
   bench.advance(10_000)
   expect(valuesOf(reader)).toHaveProperty('uptime', '20 seconds')
   expect(valuesOf(reader)).not.toHaveProperty('clients/connected')
-  expect(wide.messages).toHaveLength(2)
+  expect(wide.messages).toEqual(['a four'])
 })

@@ -40,9 +40,7 @@ test.each([
   const result = await started(`--rest-port 0 --mqtt-port 0 --mqtt-host ${host}`)
   expect(result).toMatchObject({ code: 0, hosts: ['localhost', host], devices })
   expect(result.out).toContain('listening  localhost:')
-  expect(/WARN.*read every topic and write through the routes/.test(result.out)).toBe(
-    devices.length > 0,
-  )
+  expect(/WARN.*can publish and subscribe/.test(result.out)).toBe(devices.length > 0)
 })
 
 test('warns even if the machine is in no network yet', async () => {

@@ -4,19 +4,26 @@
 // The bridge warns about a lost session, a second bridge with the same client ID, and records that
 // were deleted before it published them. It cannot detect a Kafka topic that was recreated while it
 // was stopped.
+import { Backoff } from '../../../../base/retry.ts'
 import type { Address, Network } from '../../../net/network.ts'
+import { isLoopback } from '../../../net/open-port.ts'
+import { type BridgeRun, readCommit } from './commit-metadata.ts'
 import { ConnectionLog } from './connection-log.ts'
-import { checkGroup, routesWithRecords } from './earlier-runs.ts'
+import { commitsOf, routesWithRecords } from './earlier-runs.ts'
 import { EchoFilter } from './echo-filter.ts'
 import type { Traffic } from '../forwarder.ts'
-import { KafkaSide, type KafkaSideOptions, type LogCallback } from '../kafka-side.ts'
+import { GroupGuard } from './group-guard.ts'
+import { KafkaSide, type KafkaSideOptions } from '../kafka-side.ts'
 import { OutboundPublisher } from './outbound-publisher.ts'
+import type { OutwardRoute } from '../outward-routes.ts'
 import { loadPacketFormat } from '../protocol/packets.ts'
 import type { Version } from '../protocol/publish.ts'
 import { RemoteBroker, type RemoteBrokerOptions } from './remote-broker.ts'
-import { watchRetainedImports } from './retained-imports.ts'
+import { RetainedImports } from './retained-imports.ts'
+import { RoutePositions } from './route-positions.ts'
 import { inboundRoutes, inputsOf, outboundRoutes, type Route } from '../routes.ts'
-import { covers, overlap } from '../protocol/topic-filter.ts'
+import { SavedRoutes } from './saved-routes.ts'
+import { covers, isShared, overlap, withoutShare } from '../protocol/topic-filter.ts'
 
 export interface BridgeOptions extends KafkaSideOptions {
   readonly mqtt: {
@@ -25,6 +32,8 @@ export interface BridgeOptions extends KafkaSideOptions {
     readonly webSocket?: RemoteBrokerOptions['webSocket']
     readonly certificateAdvice?: RemoteBrokerOptions['certificateAdvice']
     readonly clientId: string
+    /** True if the user has not chosen the client ID, so that another bridge may have it too. */
+    readonly isDefaultId?: boolean
     readonly username?: string
     readonly password?: string
     /** The MQTT protocol level to use. Default: 5 if the broker supports it, otherwise 3.1.1. */
@@ -47,72 +56,117 @@ export interface RunningBridge {
 }
 
 const STOP_TIMEOUT_MS = 5000
+/** How a stopping bridge waits for its own messages, which the next run could not recognize. */
+const ECHO_WAIT = { initialMs: 5, timeoutMs: 1000 }
 
 /** Starts the bridge. It connects to the MQTT broker only after Kafka is reachable. */
 export function startBridge(options: BridgeOptions): RunningBridge {
-  const { clock, log, routes, mqtt, failed } = options
-  const format = loadPacketFormat()
-  let isStopped = false
-  let remote: RemoteBroker | undefined
-  let outbound: OutboundPublisher | undefined
-  const unrouted = (topic: string): void => remote?.unrouted(topic)
-  const kafka = new KafkaSide({
-    ...options,
-    unrouted,
-    logsRoutes: true,
-    facts: () => (outbound === undefined ? {} : { sent: outbound.sentCount }),
-  })
-  const { client, forwarder, stalls, counts } = kafka
-  const routesOut = outboundRoutes(routes)
-  const routesIn = inboundRoutes(routes)
-  if (routesOut.length > 0 && routesIn.some(({ share }) => share !== ''))
-    log(
-      'warn',
-      `Every bridge with these routes publishes ${inputsOf(routesOut)}, despite $share. If you run ` +
-        'several, move the <= routes to a bridge of their own, on MQTT topics that no $share filter matches',
-    )
-  const echoFilter = new EchoFilter(mqtt.clientId, routesIn, routesOut)
-  const remoteOptions: RemoteBrokerOptions = {
-    ...mqtt,
-    clock,
-    format,
-    filters: filtersOf(routesIn, log),
-    echoFilter,
-    retains: routesOut.some(({ retain }) => retain),
-    forwarder,
-    logLine: log,
-    failed,
-    log: new ConnectionLog({ ...mqtt, routes, stalls, log }),
+  const bridge = new Bridge(options)
+  void bridge.connect()
+  return bridge
+}
+
+class Bridge implements RunningBridge {
+  readonly #options: BridgeOptions
+  readonly #kafka: KafkaSide
+  readonly #filters: readonly string[]
+  readonly #run: BridgeRun
+  readonly #guard: GroupGuard
+  readonly #saved: SavedRoutes
+  #isStopped = false
+  #echoFilter: EchoFilter | undefined
+  #remote: RemoteBroker | undefined
+  #outbound: OutboundPublisher | undefined
+
+  constructor(options: BridgeOptions) {
+    this.#options = options
+    const { clock, log, routes, mqtt, failed } = options
+    this.#kafka = new KafkaSide({
+      ...options,
+      unrouted: (topic) => this.#remote?.unrouted(topic),
+      logsRoutes: true,
+      facts: () => (this.#outbound === undefined ? {} : { sent: this.#outbound.sentCount }),
+    })
+    this.#filters = filtersOf(inboundRoutes(routes))
+    warnOfCopies(this.#filters, options)
+    const { clientId: groupId, address, isDefaultId = false } = mqtt
+    const at = `${isLoopback(address.host) ? 'localhost' : address.host}:${address.port}`
+    this.#run = { at, startedAt: clock.now() }
+    this.#guard = new GroupGuard({ groupId, run: this.#run, isDefaultId, failed })
+    const { client } = this.#kafka
+    const warn = log.bind(null, 'warn')
+    this.#saved = new SavedRoutes({ client, name: `${at} ${groupId}`, routes, warn })
   }
-  void kafka.reachable().then(async (isReached) => {
-    if (!isReached) return
-    const [used, hasRun] = await Promise.all([
-      routesWithRecords(client, routesIn),
-      routesOut.length > 0 && checkGroup(client, mqtt.clientId, options),
+
+  /** Never rejects. */
+  async connect(): Promise<void> {
+    const { clock, log, routes, mqtt, failed } = this.#options
+    const { client, forwarder, stalls } = this.#kafka
+    const saved = this.#saved
+    if (!(await this.#kafka.reachable())) return
+    const [used, commits] = await Promise.all([
+      routesWithRecords(client, inboundRoutes(routes)),
+      commitsOf(client, mqtt.clientId, outboundRoutes(routes)),
+      saved.load(),
     ])
-    // Kafka lacks the retained messages of these filters, even if the session has received them.
-    const emptyFilters = routesIn
-      .map(({ filter }) => filter)
-      .filter((filter) => !used.some((one) => overlap(one.filter, filter)))
-    if (isStopped) return
-    if (routesOut.length > 0) {
-      const markOf = echoFilter.markOf.bind(echoFilter)
-      const groupId = mqtt.clientId
-      const shared = { client, forwarder, stalls, counts, log }
-      outbound = new OutboundPublisher({ ...shared, groupId, routes: routesOut, markOf })
-    }
-    const replayed = watchRetainedImports(options, used)
-    remote = new RemoteBroker({ ...remoteOptions, outbound, emptyFilters, hasRun, replayed })
-  })
-  return {
-    traffic: () => kafka.forwarder.traffic(),
-    async stop() {
-      isStopped = true
-      stalls.close()
-      await outbound?.stop(STOP_TIMEOUT_MS)
-      await remote?.close(STOP_TIMEOUT_MS)
-      await kafka.close()
-    },
+    this.#guard.checkStart(commits)
+    if (this.#isStopped || this.#guard.hasFailed) return
+    const hasRun = commits.some((one) => readCommit(one) !== undefined)
+    const lastIn = saved.last('in')?.filter((route) => route.direction === 'in')
+    const lastOut = saved.last('out')?.filter((route) => route.direction === 'out')
+    const subscribed = [...inboundRoutes(routes), ...(lastIn ?? [])]
+    const published = lastOut ?? (hasRun ? outboundRoutes(routes) : [])
+    const echoFilter = (this.#echoFilter = new EchoFilter(mqtt.clientId, subscribed, published))
+    this.#startOutbound(echoFilter, lastOut)
+    const lastFilters = filtersOf(lastIn ?? [])
+    this.#remote = new RemoteBroker({
+      ...mqtt,
+      clock,
+      format: loadPacketFormat(),
+      filters: this.#filters,
+      removedFilters: lastFilters.filter((one) => !this.#filters.includes(one)),
+      imports: new RetainedImports({
+        destinations: forwarder.destinations,
+        used,
+        last: lastIn && { routes: lastIn, filters: lastFilters },
+        completed: () => saved.save('in'),
+      }),
+      hasRun,
+      echoFilter,
+      retains: outboundRoutes(routes).some(({ retain }) => retain),
+      forwarder,
+      outbound: this.#outbound,
+      logLine: log,
+      log: new ConnectionLog({ ...mqtt, routes, stalls, log }),
+      failed,
+    })
+  }
+
+  #startOutbound(echoFilter: EchoFilter, lastRoutes: readonly OutwardRoute[] | undefined): void {
+    const routes = outboundRoutes(this.#options.routes)
+    const started = (): void => this.#saved.save('out')
+    if (routes.length === 0) return started()
+    const { client, forwarder, stalls, counts } = this.#kafka
+    const shared = { client, forwarder, stalls, counts, log: this.#options.log }
+    const group = { groupId: this.#options.mqtt.clientId, run: this.#run, guard: this.#guard }
+    const positions = new RoutePositions(routes, lastRoutes)
+    const own = { routes, positions, echoFilter, started }
+    this.#outbound = new OutboundPublisher({ ...shared, ...group, ...own })
+  }
+
+  traffic(): Traffic {
+    return this.#kafka.forwarder.traffic()
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#kafka.stalls.close()
+    await this.#outbound?.stop(STOP_TIMEOUT_MS)
+    const backoff = new Backoff(this.#options.clock, ECHO_WAIT)
+    while (this.#echoFilter?.isWaiting() === true && (await backoff.wait()));
+    await this.#remote?.close(STOP_TIMEOUT_MS)
+    await this.#saved.close(STOP_TIMEOUT_MS)
+    await this.#kafka.close()
   }
 }
 
@@ -120,15 +174,25 @@ export function startBridge(options: BridgeOptions): RunningBridge {
  * Returns the filters to subscribe to. Filters covered by a wider filter are omitted, because a
  * broker may send a message once for each matching subscription.
  */
-function filtersOf(routes: readonly Route[], log: LogCallback): string[] {
+function filtersOf(routes: readonly Route[]): string[] {
   const all = [...new Map(routes.map((route) => [route.share + route.filter, route])).values()]
   const isInside = (one: Route, other: Route): boolean =>
     other !== one && other.share === one.share && covers(other.filter, one.filter)
   const widest = all.filter((one) => !all.some((other) => isInside(one, other)))
-  for (const [index, { filter }] of widest.entries()) {
-    const overlapping = widest
-      .slice(index + 1)
-      .find((other) => overlap(filter, other.filter))?.filter
+  return widest.map(({ share, filter }) => share + filter)
+}
+
+function warnOfCopies(subscriptions: readonly string[], { routes, log }: BridgeOptions): void {
+  const routesOut = outboundRoutes(routes)
+  if (routesOut.length > 0 && subscriptions.some(isShared))
+    log(
+      'warn',
+      `Every bridge with these routes publishes ${inputsOf(routesOut)}, despite $share. If you run ` +
+        'several, move the <= routes to a bridge of their own, on MQTT topics that no $share filter matches',
+    )
+  const filters = subscriptions.map(withoutShare)
+  for (const [index, filter] of filters.entries()) {
+    const overlapping = filters.slice(index + 1).find((other) => overlap(filter, other))
     if (overlapping === undefined) continue
     log(
       'warn',
@@ -136,5 +200,4 @@ function filtersOf(routes: readonly Route[], log: LogCallback): string[] {
         `filters ${filter} and ${overlapping}`,
     )
   }
-  return widest.map(({ share, filter }) => share + filter)
 }

@@ -1,48 +1,73 @@
 // Recognizes messages that the bridge published itself when its own subscriptions deliver them
-// back. It keeps no state, so it also works after a restart.
+// back. In MQTT 5 they have a mark. In MQTT 3.1.1 the bridge remembers what it has sent.
 import { createHash } from 'node:crypto'
+import { MAX_BRIDGED_MESSAGES } from '../limits.ts'
 import type { OutwardRoute } from '../outward-routes.ts'
 import type { UserProperty } from '../protocol/properties.ts'
 import type { Publish, Version } from '../protocol/publish.ts'
 import type { Route } from '../routes.ts'
-import { matchTopic, overlap } from '../protocol/topic-filter.ts'
+import { matchTopic } from '../protocol/topic-filter.ts'
 
 const MARK = 'samsa-bridge'
 
 export class EchoFilter {
   readonly #clientId: string
   readonly #subscribed: readonly (readonly string[])[]
-  /** Filters of the topics that the bridge publishes to. */
-  readonly #published: readonly (readonly string[])[]
-  /** The filters of the outbound routes that overlap with the bridge's subscriptions. */
-  readonly crossing: readonly string[]
+  /** Filters of the topics on which an earlier run may have left retained messages. */
+  readonly #retained: readonly (readonly string[])[]
+  /** The number of outstanding echoes, by the hash of their topic and payload. */
+  readonly #expected = new Map<string, number>()
 
-  constructor(clientId: string, routesIn: readonly Route[], routesOut: readonly OutwardRoute[]) {
-    const filters = [...new Set(routesOut.map(({ filter }) => filter))]
+  /** `earlierRoutes` are the outbound routes that have published before this run. */
+  constructor(
+    clientId: string,
+    routesIn: readonly Route[],
+    earlierRoutes: readonly OutwardRoute[],
+  ) {
     this.#clientId = clientId
     this.#subscribed = routesIn.map(({ levels }) => levels)
-    this.#published = filters.map((filter) => filter.split('/'))
-    this.crossing = filters.filter((out) => routesIn.some(({ filter }) => overlap(filter, out)))
+    this.#retained = earlierRoutes.flatMap(({ filter, retain }) =>
+      retain ? [filter.split('/')] : [],
+    )
   }
 
   /**
-   * Returns the user property that marks a message as the bridge's own, if the bridge subscribes to
-   * its topic. No Local is not enough, because it does not apply to retained messages and shared
-   * subscriptions.
+   * Returns the user property that marks a message as the bridge's own, if it can come back. No
+   * Local is not enough, because it does not apply to retained messages and shared subscriptions.
    */
-  markOf(topic: string): UserProperty | undefined {
-    return matchesOne(this.#subscribed, topic) ? [MARK, this.#markValue(topic)] : undefined
+  markOf(topic: string, isRetained: boolean): UserProperty | undefined {
+    const canReturn = isRetained || matchesOne(this.#subscribed, topic)
+    return canReturn ? [MARK, this.#markValue(topic)] : undefined
   }
 
-  /**
-   * Returns true if the bridge published this message. MQTT 3.1.1 has no user properties, so in
-   * that version every message on a topic of an outbound route counts as an echo.
-   */
-  isEcho({ topic, ofFive }: Publish, version: Version): boolean {
-    if (version === 4) return matchesOne(this.#published, topic)
-    const isOurs = ([name, value]: UserProperty): boolean =>
-      name === MARK && value === this.#markValue(topic)
-    return ofFive.user?.some(isOurs) === true
+  /** Notes a message that is sent in MQTT 3.1.1. */
+  sent(topic: string, payload: Buffer): void {
+    if (!matchesOne(this.#subscribed, topic)) return
+    const hash = hashOf(topic, payload)
+    this.#expected.set(hash, (this.#expected.get(hash) ?? 0) + 1)
+    // The broker may have dropped the oldest message, or its echo.
+    if (this.#expected.size > MAX_BRIDGED_MESSAGES)
+      this.#expected.delete(this.#expected.keys().next().value!)
+  }
+
+  isWaiting(): boolean {
+    return this.#expected.size > 0
+  }
+
+  /** Returns true if the bridge published this message. Call it once for each message. */
+  isEcho({ topic, payload, retain, ofFive }: Publish, version: Version): boolean {
+    if (version === 5) {
+      const isOurs = ([name, value]: UserProperty): boolean =>
+        name === MARK && value === this.#markValue(topic)
+      return ofFive.user?.some(isOurs) === true
+    }
+    if (retain && matchesOne(this.#retained, topic)) return true
+    if (this.#expected.size === 0) return false
+    const hash = hashOf(topic, payload)
+    const count = this.#expected.get(hash) ?? 0
+    if (count > 1) this.#expected.set(hash, count - 1)
+    else this.#expected.delete(hash)
+    return count > 0
   }
 
   /**
@@ -50,8 +75,12 @@ export class EchoFilter {
    * response.
    */
   #markValue(topic: string): string {
-    return createHash('sha256').update(`${this.#clientId}\0${topic}`).digest('hex').slice(0, 16)
+    return hashOf(this.#clientId, topic)
   }
+}
+
+function hashOf(name: string, content: string | Buffer): string {
+  return createHash('sha256').update(`${name}\0`).update(content).digest('hex').slice(0, 16)
 }
 
 function matchesOne(filters: readonly (readonly string[])[], topic: string): boolean {

@@ -1,8 +1,8 @@
 // Unsubscribes from the filters of routes that have been changed or removed. The bridge's
 // persistent session at the MQTT broker still has those subscriptions, and MQTT cannot list them.
-// If a message seems to come from one, the bridge unsubscribes from all other filters that match
-// its topic. It first waits for the queued messages, which a broker may discard on UNSUBSCRIBE
-// (section 3.10.4 of MQTT 3.1.1 and 5).
+// The bridge knows the filters of its last run. If a message seems to come from yet another one, it
+// unsubscribes from all other filters that match its topic. It first waits for the queued messages,
+// which a broker may discard on UNSUBSCRIBE (section 3.10.4 of MQTT 3.1.1 and 5).
 import { pushAll } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import type { PacketLink } from '../protocol/packet-link.ts'
@@ -15,8 +15,11 @@ export interface OldSubscriptionsOptions {
   readonly link: PacketLink
   /** The filters of the current routes, which stay subscribed. */
   readonly filters: readonly string[]
+  readonly removedFilters: readonly string[]
   /** Whether the broker may be holding back messages, because it waits for acknowledgements. */
   readonly isBusy: () => boolean
+  /** Called when the queued and the retained messages have arrived. */
+  readonly drained: () => void
   /** Called for each subscription that has existed. Only MQTT 5 reports this. */
   readonly removed: (filter: string) => void
 }
@@ -46,8 +49,8 @@ export class OldSubscriptions {
   /** The `$share/NAME/` prefixes of the current filters, and the empty prefix. */
   readonly #prefixes: ReadonlySet<string>
   readonly #examinedTopics = new Set<string>()
-  readonly #triedFilters = new Set<string>()
-  readonly #pending: string[] = []
+  readonly #triedFilters: Set<string>
+  readonly #pending: string[]
   /** The filters of the UNSUBSCRIBE packet that awaits its UNSUBACK. */
   #inFlightFilters: string[] = []
   /** Whether the messages that were queued before this connection have arrived. */
@@ -55,6 +58,8 @@ export class OldSubscriptions {
 
   constructor(options: OldSubscriptionsOptions) {
     this.#options = options
+    this.#triedFilters = new Set(options.removedFilters)
+    this.#pending = [...options.removedFilters]
     const prefixes = options.filters.map((filter) => filter.slice(0, -withoutShare(filter).length))
     this.#prefixes = new Set(['', ...prefixes])
   }
@@ -103,15 +108,16 @@ export class OldSubscriptions {
   }
 
   #awaitQuiet(intervalsLeft: number): void {
-    const { clock, link, isBusy } = this.#options
+    const { clock, link, isBusy, drained } = this.#options
     if (link.isClosed()) return
     const before = link.receivedCount
     const wasBusy = isBusy()
     clock.at(clock.monotonic() + QUIET_MS, () => {
       const isActive = link.receivedCount > before
       this.#isDrained = intervalsLeft === 0 || (!isActive && !wasBusy)
-      if (this.#isDrained) this.#sendNext()
-      else this.#awaitQuiet(isActive ? intervalsLeft - 1 : intervalsLeft)
+      if (!this.#isDrained) return this.#awaitQuiet(isActive ? intervalsLeft - 1 : intervalsLeft)
+      if (!link.isClosed()) drained()
+      this.#sendNext()
     })
   }
 }

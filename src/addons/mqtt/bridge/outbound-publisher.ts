@@ -11,10 +11,16 @@ import {
   type Client,
   type ConsumedRecord,
   Consumer,
+  EARLIEST,
+  LAST_STABLE,
+  listOffsets,
   type PolledPartition,
 } from '../../../client/index.ts'
-import type { TopicPartition, TopicPartitionOffset } from '../../../client/index.ts'
-import { formatTopicPartition } from '../../../client/topic-partition.ts'
+import type { TopicMetadata, TopicPartition, TopicPartitionOffset } from '../../../client/index.ts'
+import { formatTopicPartition, numbersByTopic } from '../../../client/topic-partition.ts'
+import { topicOffsets } from '../../../client/topic-offsets.ts'
+import type { EchoFilter } from './echo-filter.ts'
+import { BEGINNING } from './route-positions.ts'
 import { PoisonMessageDetector, QUIET_MS } from './poison-message-detector.ts'
 import type { Forwarder } from '../forwarder.ts'
 import {
@@ -29,15 +35,17 @@ import type { LogCallback } from '../kafka-side.ts'
 import { MAX_OUTFLOW_BYTES, MAX_QUEUED_MESSAGES } from '../limits.ts'
 import { type OutwardRoute, topicOfRecord } from '../outward-routes.ts'
 import type { PacketLink } from '../protocol/packet-link.ts'
-import type { UserProperty } from '../protocol/properties.ts'
-import { ReadProgress } from './read-progress.ts'
+import { ReadProgress, type ReadProgressOptions } from './read-progress.ts'
 import { isFailure, REASONS, reasonText } from '../protocol/reasons.ts'
 import { SendWindow } from '../protocol/send-window.ts'
 import type { Cause } from '../stall-causes.ts'
 import type { Activity, Stalls, Wait } from '../stalls.ts'
 import type { RouteCounts } from '../route-counts.ts'
 
-export interface OutboundPublisherOptions {
+export interface OutboundPublisherOptions extends Pick<
+  ReadProgressOptions,
+  'positions' | 'run' | 'guard'
+> {
   readonly client: Client
   /** The consumer group whose committed offsets record how far the topics have been published. */
   readonly groupId: string
@@ -45,11 +53,9 @@ export interface OutboundPublisherOptions {
   readonly forwarder: Forwarder
   readonly stalls: Stalls
   readonly counts: RouteCounts
-  /**
-   * Returns the user property that lets the bridge recognize its own message, if the message could
-   * be delivered back to it.
-   */
-  readonly markOf: (topic: string) => UserProperty | undefined
+  readonly echoFilter: EchoFilter
+  /** Called when the routes' start positions are committed. */
+  readonly started: () => void
   readonly log: LogCallback
 }
 
@@ -105,6 +111,8 @@ export class OutboundPublisher {
   #sentAt = 0
   #commitWait: Wait | undefined
   #isStopping = false
+  /** 'assigned' means that the start positions of the existing topics are not committed yet. */
+  #state: 'new' | 'assigned' | 'committed' = 'new'
 
   /** Starts reading from Kafka immediately. */
   constructor(options: OutboundPublisherOptions) {
@@ -246,15 +254,43 @@ export class OutboundPublisher {
     })
     const known = new Set(assigned.map(formatTopicPartition))
     const added = partitions.filter((one) => !known.has(formatTopicPartition(one)))
-    // Retention may have deleted records after these offsets while the bridge was stopped.
-    const committed = added.length === 0 ? [] : await this.#consumer.committed(added)
-    for (const offset of committed) this.#progress.resumeAt(offset)
+    const starts = added.length === 0 ? [] : await this.#startsOf(added, topics)
+    if (this.#options.guard.hasFailed) return
     const names = new Set(partitions.map(formatTopicPartition))
     for (const name of this.#readOffsets.keys())
       if (!names.has(name)) this.#readOffsets.delete(name)
     this.#consumer.assign(partitions)
-    const resumed = new Set(committed.map(formatTopicPartition))
-    void this.#progress.findStarts(added.filter((one) => !resumed.has(formatTopicPartition(one))))
+    for (const start of starts) {
+      this.#consumer.seek(start, start.offset === BEGINNING ? 'earliest' : start.offset)
+      if (start.offset !== BEGINNING) this.#readOffsets.set(formatTopicPartition(start), start)
+    }
+    if (this.#state === 'new') this.#state = 'assigned'
+  }
+
+  /** Returns the offsets at which partitions are read. Rejects with KafkaError or PeerError. */
+  async #startsOf(
+    partitions: readonly TopicPartition[],
+    topics: readonly TopicMetadata[],
+  ): Promise<TopicPartitionOffset[]> {
+    const { client, positions, guard } = this.#options
+    const commits = await this.#consumer.committed(partitions)
+    guard.checkStart(commits)
+    const committed = new Map(commits.map((one) => [formatTopicPartition(one), one]))
+    const beginnings = await topicOffsets(client, topics, EARLIEST)
+    const ends = new Map<string, ReadonlyMap<number, number>>()
+    for (const [topic, numbers] of this.#state === 'new' ? numbersByTopic(partitions) : []) {
+      if (positions.isNew(topic))
+        ends.set(topic, await listOffsets(client, topic, numbers, LAST_STABLE))
+    }
+    return partitions.map(({ topic, partition }) => {
+      const commit = committed.get(formatTopicPartition({ topic, partition }))
+      const lowest = positions.resume({ topic, partition }, commit, ends.get(topic)?.get(partition))
+      const offset =
+        lowest === BEGINNING ? (beginnings.get(topic)?.get(partition) ?? lowest) : lowest
+      const start = { topic, partition, offset }
+      if (offset !== BEGINNING) this.#progress.resumeAt(start, commit?.offset)
+      return start
+    })
   }
 
   async #read(): Promise<void> {
@@ -282,8 +318,11 @@ export class OutboundPublisher {
 
   #enqueueRecords({ topic: kafkaTopic, partition, records, nextOffset }: PolledPartition): void {
     const routes = this.#options.routes.filter((route) => route.kafkaTopic === kafkaTopic)
+    const place = { topic: kafkaTopic, partition }
+    const starts = routes.map((route) => this.#options.positions.startOf(place, route))
     for (const record of records) {
-      for (const route of routes) {
+      for (const [index, route] of routes.entries()) {
+        if (record.offset < starts[index]!) continue
         this.#options.counts.of(route).in++
         const topic = topicOfRecord(route, record)
         if (typeof topic === 'string' && this.#wasPublishedTo(topic, record, kafkaTopic)) continue
@@ -295,7 +334,7 @@ export class OutboundPublisher {
       }
     }
     this.#readCount += records.length
-    const reached = { topic: kafkaTopic, partition, offset: nextOffset }
+    const reached = { ...place, offset: nextOffset }
     this.#readOffsets.set(formatTopicPartition(reached), reached)
   }
 
@@ -305,7 +344,7 @@ export class OutboundPublisher {
    */
   #wasPublishedTo(topic: string, { headers }: ConsumedRecord, kafkaTopic: string): boolean {
     if (headerText(headers, TOPIC_HEADER) !== topic) return false
-    return this.#options.forwarder.topicsOf(topic).includes(kafkaTopic)
+    return this.#options.forwarder.destinations.topicsOf(topic).includes(kafkaTopic)
   }
 
   #sendUnsent(): void {
@@ -321,7 +360,7 @@ export class OutboundPublisher {
 
   #send(outgoing: Outgoing, messageId: number, dup: boolean): void {
     const { route, record, topic } = outgoing
-    const { client, markOf, stalls, forwarder, counts, log } = this.#options
+    const { client, echoFilter, stalls, forwarder, counts, log } = this.#options
     const { buffer, byteOffset, length } = record.value ?? EMPTY
     const payload = Buffer.from(buffer, byteOffset, length)
     const headers = forwarder.destinations.deliveryHeaders(route.kafkaTopic, record.headers)
@@ -336,9 +375,10 @@ export class OutboundPublisher {
       return this.#finish(outgoing)
     }
     let ofFive = withReducedExpiry(properties, ageMs)
-    const mark = markOf(topic)
-    if (mark !== undefined) ofFive = { ...ofFive, user: [...(ofFive.user ?? []), mark] }
     const { retain } = route
+    const mark = echoFilter.markOf(topic, retain)
+    if (mark !== undefined) ofFive = { ...ofFive, user: [...(ofFive.user ?? []), mark] }
+    if (this.#link!.version === 4) echoFilter.sent(topic, payload)
     outgoing.wait ??= stalls.begin(
       'publish',
       route.kafkaTopic,
@@ -377,23 +417,14 @@ export class OutboundPublisher {
       if (place.offset < (places.get(name)?.offset ?? 0)) places.set(name, place)
     }
     const isOld = now - this.#committed.at >= RECOMMIT_MS
-    if (isOld) await this.#addIdleOffsets(places)
     const text = JSON.stringify([this.#readCount, ...places.values()])
-    if (text === this.#committed.text && !isOld) return
+    const isFirst = this.#state === 'assigned'
+    if (text === this.#committed.text && !isOld && !isFirst) return
     await this.#progress.commit([...places.values()])
     this.#committed = { text, at: isOld ? now : this.#committed.at }
-  }
-
-  /**
-   * Adds the committed offsets of the partitions from which no record has been read since startup.
-   */
-  async #addIdleOffsets(places: Map<string, TopicPartitionOffset>): Promise<void> {
-    const silent = this.#consumer
-      .assignment()
-      .filter((one) => !places.has(formatTopicPartition(one)))
-    if (silent.length === 0) return
-    for (const one of await this.#consumer.committed(silent))
-      places.set(formatTopicPartition(one), one)
+    if (!isFirst) return
+    this.#state = 'committed'
+    this.#options.started()
   }
 }
 

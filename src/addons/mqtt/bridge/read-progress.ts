@@ -6,20 +6,22 @@ import type {
   Consumer,
   PolledPartition,
   TopicMetadata,
-  TopicPartition,
   TopicPartitionOffset,
 } from '../../../client/index.ts'
 import { printedCommand } from '../../../client/printed-command.ts'
 import { formatTopicPartition } from '../../../client/topic-partition.ts'
 import { type Cause, causeOf } from '../stall-causes.ts'
 import type { Stalls, Wait } from '../stalls.ts'
-import { murmur2 } from '../../../client/partitioner.ts'
 import { TopicTracker } from '../../../client/topic-tracker.ts'
-import type { OutwardRoute } from '../outward-routes.ts'
+import { type BridgeRun, readCommit } from './commit-metadata.ts'
+import type { GroupGuard } from './group-guard.ts'
+import type { RoutePositions } from './route-positions.ts'
 
 export interface ReadProgressOptions {
   readonly topics: readonly string[]
-  readonly routes: readonly OutwardRoute[]
+  readonly positions: RoutePositions
+  readonly run: BridgeRun
+  readonly guard: GroupGuard
   readonly groupId: string
   readonly client: Client
   readonly consumer: Consumer
@@ -37,8 +39,6 @@ interface WatchedPartition {
 const FAILING_CHECKS = 3
 /** The longest time that the check for a reset may delay a commit. */
 const RESET_CHECK_MS = 500
-/** Keeps the commit metadata below the default of offset.metadata.max.bytes. */
-const MAX_NAMED_ROUTES = 400
 
 export class ReadProgress {
   readonly #options: ReadProgressOptions
@@ -47,7 +47,8 @@ export class ReadProgress {
   /** The last known committed offsets, by partition name. */
   readonly #committed = new Map<string, number>()
   readonly #tracker: TopicTracker
-  readonly #newRoutes = new Set<OutwardRoute>()
+  /** The names of the partitions in which this run has committed. */
+  readonly #ownCommits = new Set<string>()
   #partitions = new Map<string, WatchedPartition>()
   /** The waits of the topics that have no assigned partition. */
   readonly #unassigned = new Map<string, Wait>()
@@ -61,6 +62,8 @@ export class ReadProgress {
   described(topic: TopicMetadata): void {
     if (this.#tracker.observe(topic, this.#options.client) !== 'recreated') return
     this.#tracker.track(topic.name!, topic.topicId)
+    for (const { partitionIndex: partition } of topic.partitions)
+      this.#options.positions.forget({ topic: topic.name!, partition })
     this.#options.warn(
       `Kafka topic ${topic.name} was deleted and created again, and is published from its ` +
         'beginning. Produce any unpublished records of the old topic again',
@@ -69,15 +72,19 @@ export class ReadProgress {
 
   /** Commits, and warns if that overwrites a reset. Kafka allows one in an empty group. */
   async commit(places: readonly TopicPartitionOffset[]): Promise<void> {
-    const { client, consumer, groupId, warn } = this.#options
+    const { client, consumer, groupId, positions, run, guard, warn } = this.#options
     const found = places.length === 0 ? [] : consumer.committed(places).catch(() => [])
     const before = await Promise.race([found, client.sleep(RESET_CHECK_MS).then(() => [])])
+    guard.checkRunning(before.filter((one) => this.#ownCommits.has(formatTopicPartition(one))))
+    if (guard.hasFailed) return
     const reset = before.find(
-      (one) =>
-        !isBridgeCommit(one) && one.offset !== this.#committed.get(formatTopicPartition(one)),
+      (one) => !readCommit(one) && one.offset !== this.#committed.get(formatTopicPartition(one)),
     )
-    await consumer.commit(places.map((one) => this.#named(one)))
-    for (const one of places) this.#committed.set(formatTopicPartition(one), one.offset)
+    await consumer.commit(places.map((one) => positions.toCommit(one, run)))
+    for (const one of places) {
+      this.#committed.set(formatTopicPartition(one), one.offset)
+      this.#ownCommits.add(formatTopicPartition(one))
+    }
     if (reset === undefined) return
     warn(
       `The offsets of group ${groupId} for ${reset.topic} were reset, but a running bridge ` +
@@ -85,30 +92,10 @@ export class ReadProgress {
     )
   }
 
-  /** Adds the routes that have published the records before an offset, as its commit metadata. */
-  #named(place: TopicPartitionOffset): TopicPartitionOffset {
-    const routes = this.#options.routes.filter((one) => one.kafkaTopic === place.topic)
-    const hashes = routes.length > MAX_NAMED_ROUTES ? [] : ['routes', ...routes.map(hashOf)]
-    return { ...place, metadata: hashes.join(' ') }
-  }
-
-  /** An offset that a tool or an earlier release has committed applies to all routes. */
-  resumeAt(committed: TopicPartitionOffset): void {
-    const { client, routes, groupId, warn } = this.#options
-    const { topic, offset, metadata } = committed
-    this.#moveTo(committed)
-    this.#committed.set(formatTopicPartition(committed), offset)
-    if (offset === 0 || !isBridgeCommit(committed)) return
-    for (const route of routes.filter((one) => one.kafkaTopic === topic)) {
-      if (metadata!.split(' ').includes(hashOf(route)) || this.#newRoutes.has(route)) continue
-      this.#newRoutes.add(route)
-      const reset = ['groups', 'reset', groupId, '--topic', topic, '--to-earliest']
-      warn(
-        `Route '${route.text}' is new, and skips the records that earlier routes have published. ` +
-          'To repeat them on all routes, stop the bridge and run ' +
-          `'${printedCommand(client.target, ...reset)}'`,
-      )
-    }
+  /** Notes where a partition starts, and the offset that the group has for it. */
+  resumeAt(start: TopicPartitionOffset, committed: number | undefined): void {
+    this.#moveTo(start)
+    if (committed !== undefined) this.#committed.set(formatTopicPartition(start), committed)
   }
 
   #moveTo({ topic, partition, offset }: TopicPartitionOffset): void {
@@ -116,21 +103,11 @@ export class ReadProgress {
     this.#offsets.set(topic, offsets.set(partition, offset))
   }
 
-  /** Notes where the partitions without a committed offset start. Never rejects. */
-  async findStarts(partitions: readonly TopicPartition[]): Promise<void> {
-    try {
-      for (const partition of partitions) {
-        this.#moveTo({ ...partition, offset: await this.#options.consumer.position(partition) })
-      }
-    } catch {
-      // Polls fail for the same reason, and the wait of the partition reports it.
-    }
-  }
-
   polled(polled: PolledPartition): void {
     const { topic, partition, fromOffset, nextOffset } = polled
     const expected = this.#offsets.get(topic)?.get(partition) ?? fromOffset
     this.#moveTo({ topic, partition, offset: nextOffset })
+    if (fromOffset < expected) this.#options.positions.forget(polled)
     if (fromOffset <= expected) return
     this.#options.warn(
       `The records at offsets ${expected} to ${fromOffset - 1} of ${formatTopicPartition(polled)} were deleted ` +
@@ -183,14 +160,6 @@ export class ReadProgress {
       formatTopicPartition(status) + (offset === undefined ? '' : ` from offset ${offset}`)
     return { wait: stalls.begin('read', topic, input), responses, offset }
   }
-}
-
-export function isBridgeCommit({ metadata }: Pick<TopicPartitionOffset, 'metadata'>): boolean {
-  return metadata?.startsWith('routes ') === true
-}
-
-function hashOf({ name }: OutwardRoute): string {
-  return (murmur2(Buffer.from(name)) >>> 0).toString(16)
 }
 
 function openTransaction({ target }: Client): Cause {

@@ -10,7 +10,7 @@ import type { EchoFilter } from './echo-filter.ts'
 import type { Forwarder } from '../forwarder.ts'
 import { Intake } from '../intake.ts'
 import type { LogCallback } from '../kafka-side.ts'
-import { MAX_TOPIC_ALIASES } from '../limits.ts'
+import { MAX_BRIDGED_MESSAGES, MAX_RETAINED_MESSAGES, MAX_TOPIC_ALIASES } from '../limits.ts'
 import { MessageCopies, subscriptionIdOf } from './message-copies.ts'
 import { OldSubscriptions } from './old-subscriptions.ts'
 import type { OutboundPublisher } from './outbound-publisher.ts'
@@ -19,8 +19,9 @@ import type { PacketFormat, ReceivedPacket } from '../protocol/packets.ts'
 import { NEVER_EXPIRES, type Properties } from '../protocol/properties.ts'
 import type { Publish, Version } from '../protocol/publish.ts'
 import { isFailure, REASONS, reasonText } from '../protocol/reasons.ts'
+import type { RetainedImports } from './retained-imports.ts'
 import { RetainedRepeats } from './retained-repeats.ts'
-import { isShared } from '../protocol/topic-filter.ts'
+import { isShared, withoutShare } from '../protocol/topic-filter.ts'
 import { VersionChoice } from './version-choice.ts'
 import { WebSocketClient, type WebSocketClientOptions } from '../protocol/web-socket.ts'
 
@@ -37,12 +38,11 @@ export interface RemoteBrokerOptions {
   readonly username?: string
   readonly password?: string
   readonly filters: readonly string[]
-  /** The filters that need the retained messages even if the session has them already. */
-  readonly emptyFilters?: readonly string[]
+  /** The filters of the last run that no route needs any more. */
+  readonly removedFilters: readonly string[]
+  readonly imports: RetainedImports
   /** True if an earlier run is known to have had a session. */
   readonly hasRun?: boolean
-  /** Called for each message that seems to be a retained one of a new subscription. */
-  readonly replayed?: (topic: string) => void
   readonly version?: Version | undefined
   readonly echoFilter: EchoFilter
   /** True if any outbound route publishes retained messages. */
@@ -72,11 +72,6 @@ const RECONNECT = { initialMs: 100, maxMs: 5000 }
  */
 const ID_CONFLICT_CONNECTIONS = 5
 const SHORT_CONNECTION_MS = 2 * RECONNECT.maxMs
-/**
- * How many unacknowledged messages the broker may send. Messages that are in flight when a
- * connection breaks may be delivered twice.
- */
-const RECEIVE_MAXIMUM = 1000
 /** Values of the Retain Handling option of MQTT 5. */
 const ALL_RETAINED = 0
 const RETAINED_IF_NEW = 1
@@ -150,10 +145,10 @@ export class RemoteBroker {
   /** Whether this run has had all filters confirmed in the current session. */
   #isSessionSubscribed = false
   /**
-   * True from the first SUBACK in an inherited session to the next PINGRESP. A broker sends its
-   * queue before that time, and the retained messages of new subscriptions during it.
+   * The Subscription Identifiers that filters have had for a moment, to tell their retained
+   * messages from queued and live ones, each with the MQTT topics that it has delivered.
    */
-  #isReplaying = false
+  readonly #importIds = new Map<number, Set<string>>()
   #retainedRepeats: RetainedRepeats
   #oldSubscriptions!: OldSubscriptions
   #copies!: MessageCopies
@@ -172,7 +167,7 @@ export class RemoteBroker {
    * passed.
    */
   close(timeoutMs: number): Promise<void> {
-    const { clock } = this.#options
+    const { clock, imports } = this.#options
     this.#alarm?.cancel()
     return new Promise((resolve) => {
       const finish = (): void => {
@@ -188,6 +183,7 @@ export class RemoteBroker {
         const late = clock.at(clock.monotonic() + timeoutMs, finish)
         this.#intake!.drain(() =>
           this.#confirmAcknowledgements(() => {
+            if (this.#closing!.expectsCopies && !this.#link!.isClosed()) imports.complete()
             late.cancel()
             finish()
           }),
@@ -247,13 +243,15 @@ export class RemoteBroker {
       clock,
       link,
       filters,
+      removedFilters: this.#options.removedFilters,
       isBusy: () => forwarder.traffic().waiting > 0,
+      drained: () => this.#options.imports.complete(),
       removed: (filter) => {
         this.#copies.unsubscribed(filter)
         logLine('info', `Unsubscribed from ${filter}, which no route needs`)
       },
     })
-    this.#intake = new Intake(link, forwarder)
+    this.#intake = new Intake(link, { forwarder, maxMessages: MAX_BRIDGED_MESSAGES })
     this.#watchKeepAlive()
     const opened = (): void => {
       if (this.#state === 'connecting' && link === this.#link) this.#state = 'awaiting CONNACK'
@@ -278,7 +276,7 @@ export class RemoteBroker {
       keepalive: KEEPALIVE_SECONDS,
       properties: {
         sessionExpiryInterval: NEVER_EXPIRES,
-        receiveMaximum: RECEIVE_MAXIMUM,
+        receiveMaximum: MAX_BRIDGED_MESSAGES,
         topicAliasMaximum: MAX_TOPIC_ALIASES,
       },
       ...(username === undefined ? {} : { username }),
@@ -287,12 +285,11 @@ export class RemoteBroker {
   }
 
   #onPacket(packet: ReceivedPacket): void {
-    const { echoFilter, outbound } = this.#options
+    const { outbound } = this.#options
     const link = this.#link!
     switch (packet.cmd) {
       case 'publish':
         if (this.#closing !== undefined) this.#takeWhileClosing(packet, this.#closing)
-        else if (echoFilter.isEcho(packet, link.version)) this.#intake!.pass(packet)
         else this.#onPublish(packet)
         break
       case 'puback':
@@ -308,7 +305,6 @@ export class RemoteBroker {
         )
         break
       case 'pingresp':
-        this.#isReplaying = false
         if (--this.#pendingPings === 0) this.#closing?.done()
         break
       case 'unsuback':
@@ -328,16 +324,35 @@ export class RemoteBroker {
   }
 
   #onPublish(packet: Publish): void {
-    if (this.#link!.version === 4 && this.#retainedRepeats.isRepeat(packet))
-      return this.#intake!.pass(packet)
+    const { echoFilter, imports } = this.#options
+    const { version } = this.#link!
+    const isRepeat = version === 4 && this.#retainedRepeats.isRepeat(packet)
+    if (isRepeat || echoFilter.isEcho(packet, version)) return this.#intake!.pass(packet)
+    if (this.#isImport(packet)) {
+      const destinations = imports.destinationsOf(packet.topic)
+      if (destinations.length === 0) return this.#intake!.pass(packet)
+      imports.written(packet.topic)
+      return this.#intake!.take(packet, undefined, destinations)
+    }
+    imports.written(packet.topic)
     const kind = this.#copies.classify(packet)
     if (kind === 'copy') this.#intake!.pass(packet)
     else this.#intake!.take(packet)
     if (!this.#isSessionInherited) return
-    if (this.#isReplaying && packet.retain) this.#options.replayed?.(packet.topic)
     if (!this.#hasIds) {
       if (kind === 'repeat') this.#oldSubscriptions.repeated(packet.topic)
     } else if (this.#copies.hasOldId(packet)) this.#oldSubscriptions.end(packet.topic)
+  }
+
+  /** Returns true for a retained message that a subscription of this run has caused. */
+  #isImport({ topic, retain, ofFive: { subscriptionIds = [] } }: Publish): boolean {
+    // In MQTT 3.1.1, a live message never has the retain flag [MQTT-3.3.1-9].
+    if (!retain || this.#link!.version === 4) return retain
+    const topics = subscriptionIds.length === 1 && this.#importIds.get(subscriptionIds[0]!)
+    // A second message on a topic is a live one from that moment.
+    if (!topics || topics.has(topic)) return false
+    if (topics.size < MAX_RETAINED_MESSAGES) topics.add(topic)
+    return true
   }
 
   #onResponse(code: number, sessionPresent: boolean, properties: Properties = {}): void {
@@ -368,7 +383,7 @@ export class RemoteBroker {
   }
 
   #onAccepted(sessionPresent: boolean, properties: Properties): void {
-    const { filters, outbound, retains, hasRun } = this.#options
+    const { filters, outbound, retains, hasRun, imports } = this.#options
     const link = this.#link!
     if (link.version === 5) link.useMqtt5(properties)
     this.#hasIds = link.version === 5 && properties.subscriptionIdsAvailable !== 0
@@ -377,6 +392,7 @@ export class RemoteBroker {
     if (!sessionPresent) {
       if (this.#hasSubscribed ? this.#isSessionSubscribed : hasRun) this.#options.log.sessionLost()
       this.#isSessionSubscribed = false
+      imports.sessionLost()
       this.#retainedRepeats = new RetainedRepeats(filters)
     }
     this.#keepAliveSeconds = properties.serverKeepAliveSeconds || KEEPALIVE_SECONDS
@@ -394,38 +410,46 @@ export class RemoteBroker {
    * because a packet has only one Subscription Identifier.
    */
   #subscribe(): void {
-    const { filters, emptyFilters } = this.#options
+    const { filters, imports } = this.#options
     if (this.#isSessionSubscribed) this.#retainedRepeats.renewed()
     this.#copies.isSubscribed = this.#isSessionSubscribed
-    this.#pendingFilters = new Map(filters.map((filter, index) => [index + 1, filter]))
-    for (const [messageId, topic] of this.#pendingFilters) {
-      const atFirst = emptyFilters?.includes(topic) ? ALL_RETAINED : RETAINED_IF_NEW
-      const rh = this.#isSessionSubscribed ? NO_RETAINED : atFirst
-      // Without Retain As Published, the broker clears the flag of live messages.
-      const subscriptions = [{ topic, qos: 1 as const, nl: !isShared(topic), rap: true, rh }]
-      const properties = this.#hasIds ? { subscriptionIdentifier: subscriptionIdOf(topic) } : {}
-      this.#link!.send({ cmd: 'subscribe', messageId, subscriptions, properties })
+    this.#pendingFilters = new Map()
+    for (const filter of filters) {
+      const atFirst = imports.isMissing(withoutShare(filter)) ? ALL_RETAINED : RETAINED_IF_NEW
+      let retainHandling = this.#isSessionSubscribed ? NO_RETAINED : atFirst
+      const mayRepeat = retainHandling === ALL_RETAINED || imports.mayRepeat(filter)
+      if (mayRepeat && this.#hasIds && this.#isSessionInherited && !this.#isSessionSubscribed) {
+        const importId = subscriptionIdOf(`\0${filter}`)
+        this.#importIds.set(importId, new Set())
+        this.#sendSubscribe(filter, retainHandling, importId)
+        retainHandling = NO_RETAINED
+      }
+      this.#sendSubscribe(filter, retainHandling, subscriptionIdOf(filter))
     }
+  }
+
+  #sendSubscribe(topic: string, rh: number, subscriptionIdentifier: number): void {
+    const messageId = this.#pendingFilters.size + 1
+    this.#pendingFilters.set(messageId, topic)
+    // Without Retain As Published, the broker clears the flag of live messages.
+    const subscriptions = [{ topic, qos: 1 as const, nl: !isShared(topic), rap: true, rh }]
+    const properties = this.#hasIds ? { subscriptionIdentifier } : {}
+    this.#link!.send({ cmd: 'subscribe', messageId, subscriptions, properties })
   }
 
   #onSubscribed(messageId: number, [reasonCode = 0]: readonly number[]): void {
     const filter = this.#pendingFilters.get(messageId)
     if (!this.#pendingFilters.delete(messageId)) return
-    this.#isReplaying = !this.#hasSubscribed && this.#link!.version === 5
     this.#copies.isSubscribed = true
     if (isFailure(reasonCode)) this.#fail(`rejected the subscription to ${filter}.`)
+    else if (reasonCode === 0)
+      this.#fail(`grants only QoS 0 for ${filter}, so messages could be lost. Allow QoS 1 there.`)
     else if (this.#pendingFilters.size === 0) this.#onReady()
   }
 
   #onReady(): void {
-    const { echoFilter, logLine, log, outbound } = this.#options
+    const { log, outbound } = this.#options
     const link = this.#link!
-    for (const filter of this.#hasSubscribed || link.version === 5 ? [] : echoFilter.crossing) {
-      const why =
-        'the bridge also publishes there, and with MQTT 3.1.1 it cannot tell its own messages ' +
-        'from others'
-      logLine('warn', `Ignoring incoming messages on ${filter}: ${why}`)
-    }
     this.#hasSubscribed = true
     this.#isSessionSubscribed = true
     this.#copies.isSubscribed = true

@@ -2,8 +2,8 @@
 // its subscriptions [MQTT-3.8.4-3]. The retain flag alone does not identify them, because the
 // retained messages of the first subscription may still be queued in the session.
 //
-// In MQTT 3.1.1, the retained messages are written again at each start, and only their records get
-// mqtt.retain. The MQTT broker resends them on every reconnect, so its queue needs room for them.
+// In MQTT 3.1.1, only the records of imported retained messages get mqtt.retain. The MQTT broker
+// resends those messages on every reconnect, so its queue needs room for them.
 import type { Publish } from '../protocol/publish.ts'
 import { matchTopic } from '../protocol/topic-filter.ts'
 

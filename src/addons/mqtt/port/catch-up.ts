@@ -9,7 +9,7 @@ import { NO_EPOCH } from '../../../client/group-offsets.ts'
 import type { Client, ConsumedRecord } from '../../../client/index.ts'
 import { fetchBatches } from '../../../client/index.ts'
 import type { FeedPartition, Subscriber } from './inbox.ts'
-import { type FanoutContext, createRecordFanout } from './offers.ts'
+import { type FanoutContext, offerRecord } from './offers.ts'
 
 export interface CatchUpOptions extends FanoutContext {
   readonly client: Client
@@ -128,8 +128,9 @@ export class CatchUp {
     const to = source.isGone ? Infinity : Math.min(range.to, source.next)
     // If an inbox fills up again, it records the offset at which it stopped.
     for (const { inbox } of rereaders.keys()) inbox.unread.delete(source)
-    const offer = createRecordFanout(this.#options, source, rereaders)
-    for (const record of range.records) if (record.offset < to) offer(record)
+    for (const record of range.records) {
+      if (record.offset < to) offerRecord(this.#options, source, record, rereaders)
+    }
     for (const subscriber of rereaders.keys()) {
       const { unread } = subscriber.inbox
       if (to < source.next && !unread.has(source)) unread.set(source, to)

@@ -43,6 +43,7 @@ export interface ConnectionContext {
   /** Returns the packet size limit for a new connection. */
   readonly maxPacketBytes: () => number
   readonly forwarder: Forwarder
+  readonly deadLetterCode: (topic: string) => number
   readonly sessions: Sessions
   readonly topicMapper: TopicMapper
   readonly retained: RetainedMessages
@@ -154,7 +155,11 @@ export class Device implements CountedConnection {
       },
       drained: () => this.session?.progress(),
     })
-    this.#intake = new Intake(this.link, context.forwarder, REASONS.NO_MATCHING_SUBSCRIBERS)
+    this.#intake = new Intake(this.link, {
+      forwarder: context.forwarder,
+      maxMessages: MAX_WAITING_MESSAGES,
+      deadLetterCode: context.deadLetterCode,
+    })
     this.lastActiveMs = context.clock.monotonic()
     // The TLS handshake has its own timeout, so the CONNECT timeout starts after it.
     if (socket.whenSecured === undefined) this.#awaitConnect()
@@ -215,11 +220,8 @@ export class Device implements CountedConnection {
     this.#sendRejection(reasonCode, message)
   }
 
-  /** Acknowledges the messages already received, then closes the connection. */
+  /** Acknowledges the messages already received, closes the connection and publishes the will. */
   drain(): Promise<void> {
-    // The server is closing the connection and the device has not failed, so its will message is
-    // not published.
-    this.#will = undefined
     return new Promise((resolve) =>
       this.#intake.drain(() => {
         if (this.link.version === 5 && this.#state === 'connected') {
@@ -522,7 +524,7 @@ export class Device implements CountedConnection {
   ): 'write to' | 'create' | undefined {
     const { guard, forwarder, retained } = this.#context
     if (guard === undefined) return undefined
-    const topics = forwarder.topicsOf(message.topic)
+    const topics = forwarder.destinations.topicsOf(message.topic)
     if (!topics.every((topic) => this.permissions.mayWrite(topic))) return 'write to'
     const replaced = message.retain ? retained.sourceOf(message.topic) : undefined
     if (replaced !== undefined && !this.permissions.mayWrite(replaced)) return 'write to'

@@ -1,11 +1,5 @@
-// The live feed from Kafka to the subscribers of the MQTT port. Reads the committed records of the
-// subscribed topics, offers each record to the subscribers once, and tracks the position in each
-// partition.
-//
-// If a route is removed between two runs, its retained messages stay, and its queued messages wait
-// for it to return. Unread records are skipped if a persistent session subscribes to their Kafka
-// topic in the meantime. A client that gets that topic through another route gets only that route's
-// messages, with a warning only if an inbound route was edited.
+// The live feed from Kafka to the subscribers of the MQTT port. Finds the Kafka topics that the
+// subscriptions need, reads their committed records, and offers each record once to each channel.
 import { pushAll, replaceRange } from '../../../../base/arrays.ts'
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import { Backoff } from '../../../../base/retry.ts'
@@ -13,48 +7,24 @@ import { errors } from '../../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../../protocol/records/index.ts'
 import { type Client, TopicFollower, LAST_STABLE, listOffsets } from '../../../client/index.ts'
 import type { TopicMetadata, TopicPartition } from '../../../client/index.ts'
+import { topicOffsets } from '../../../client/topic-offsets.ts'
 import { headersOf, propertiesOf } from '../headers.ts'
-import { BacklogOrder } from './backlog-order.ts'
-import type { FeedPartition, Subscriber } from './inbox.ts'
-import { type FanoutContext, createRecordFanout } from './offers.ts'
+import { overlap } from '../protocol/topic-filter.ts'
+import type { Channel, MappedRecord, StoredChannel } from './channel.ts'
+import type { FeedPartition, PartitionOffsets, Subscriber } from './inbox.ts'
+import { type FanoutContext, offerRecord } from './offers.ts'
 import type { RetainedMessages } from './retained.ts'
-import { SubscribedTopics } from './subscribed-topics.ts'
-import type { MappedTopic } from './topic-mapper.ts'
+import { SubscribedChannels } from './subscribed-channels.ts'
+import { type Progress, TopicFeed, type TopicFeedOptions } from './topic-feed.ts'
+import { type StoredRoutes, TopicMapper } from './topic-mapper.ts'
 
-export interface FeedOptions extends FanoutContext {
+export interface FeedOptions extends FanoutContext, TopicFeedOptions {
   readonly clock: Clock
   readonly reading: Client
   readonly metadataClient: Client
   readonly retained: RetainedMessages
-  readonly warn: (line: string) => void
   /** Called when reading from Kafka keeps failing. */
   readonly onRetriableError?: (error: Error) => void
-}
-
-/** The feed's position in a topic: the next offset to offer in each partition. */
-export interface Progress {
-  readonly topicId: string
-  readonly offsets: Readonly<Record<number, number>>
-  /** The routes that have retained the records before these offsets. Missing up to 0.3.0. */
-  readonly routes?: readonly string[] | undefined
-  /** Missing up to 0.8.0, and once the topic's routes have changed under this position. */
-  readonly routesHash?: string | undefined
-}
-
-/** The state of a topic that the feed is reading or is about to read. */
-interface TopicState {
-  readonly topicId: string
-  readonly sources: Map<number, FeedPartition>
-  /**
-   * The partition count in the last metadata response. `sources` can have more entries, because
-   * they are created on demand.
-   */
-  partitionCount?: number
-  /**
-   * 'restored' means that the topic has been wanted since startup, so reading resumes from the
-   * saved positions (or from the beginning), and its current end offsets are not known yet.
-   */
-  state: 'restored' | 'waiting' | 'followed'
 }
 
 const REFRESH_INTERVAL_MS = 1000
@@ -72,17 +42,12 @@ export class Feed {
    * The topics being read, by name. Unsubscribing does not remove a topic from this map, unless the
    * feed is left with no subscriptions and no retaining routes.
    */
-  readonly #topics = new Map<string, TopicState>()
-  /**
-   * The saved positions that no restored subscription reads with the current routes. They are saved
-   * unchanged for a run with other routes, even if a temporary subscriber reads the topic.
-   */
-  readonly #parked = new Map<string, TopicState>()
-  /** The topics that had a saved position at startup. */
-  readonly #restoredTopics = new Set<string>()
-  /** Those of the restored topics that a subscription may have read through other routes. */
-  readonly #reroutedTopics = new Set<string>()
-  readonly #subscribedTopics: SubscribedTopics
+  readonly #topics = new Map<string, TopicFeed>()
+  /** The topics that are being read below the position of a channel, or below their first end. */
+  readonly #startingTopics = new Set<TopicFeed>()
+  readonly #subscribedChannels = new SubscribedChannels()
+  /** The routes of the last run, until the first refresh has applied them to all topics. */
+  #lastRoutes: TopicMapper
   /**
    * The topics that existed at the last refresh. Any other topic is new and is read from its
    * beginning.
@@ -96,18 +61,14 @@ export class Feed {
   #refreshing: Promise<boolean> | null = null
   #alarm: Alarm | null = null
   readonly #fullSubscribers = new Set<Subscriber>()
-  /** The partitions that are read again from the beginning, with the new routes that need it. */
-  readonly #rereads = new Map<FeedPartition, readonly string[]>()
-  /** The retained topics whose records from before the start are still being read. */
-  readonly #backlogs = new Map<TopicState, BacklogOrder>()
   #roomWaiters: (() => void)[] = []
   #isClosed = false
   #isSuspended = false
 
   constructor(options: FeedOptions) {
     this.#options = options
+    this.#lastRoutes = options.topicMapper
     this.#retainedTopics = options.topicMapper.retainedTopics()
-    this.#subscribedTopics = new SubscribedTopics(options.topicMapper)
     this.#backoff = options.metadataClient.backoff(options.onRetriableError)
     this.#follower = new TopicFollower({
       client: options.reading,
@@ -115,109 +76,77 @@ export class Feed {
       onRetriableError: options.onRetriableError,
       take: (partition, records) => this.#onRecords(partition, records),
       reached: (positionOf) => {
-        for (const [one] of this.#rereads)
-          if (positionOf(one) >= one.next) this.#rereads.delete(one)
-        for (const [state] of this.#backlogs) {
-          const sources = [...state.sources.values()]
-          if (sources.every((one) => positionOf(one) >= one.liveFrom)) this.#backlogs.delete(state)
-        }
+        for (const topic of this.#startingTopics)
+          if (!topic.reached(positionOf)) this.#startingTopics.delete(topic)
       },
       gone: (topic) => {
         options.metadataClient.invalidateTopic(topic)
         // The next refresh finds out whether the topic was deleted.
         const reading = this.#topics.get(topic)
-        if (reading !== undefined) reading.state = 'waiting'
+        if (reading !== undefined) reading.isFollowed = false
       },
     })
   }
 
-  /** Restores the position in a topic from before the restart. Must be called before `start`. */
-  restore(topic: string, { topicId, offsets, routes, routesHash }: Progress): void {
-    const current = this.#options.topicMapper.retainingRoutes(topic)
-    for (const route of routes?.filter((one) => !current.includes(one)) ?? []) {
-      const advice = 'Publish an empty retained message to clear each of them'
-      this.#options.warn(`Route '${route}' was removed, but its retained messages stay. ${advice}`)
-    }
-    const added = current.filter((route) => routes?.includes(route) === false)
-    this.#topics.set(topic, { topicId, sources: new Map(), state: 'restored' })
-    this.#restoredTopics.add(topic)
-    if (routesHash !== this.#options.topicMapper.routesHash(topic)) this.#reroutedTopics.add(topic)
-    for (const [partition, next] of Object.entries(offsets)) {
-      const source = this.source({ topic, partition: Number(partition) })!
-      source.next = next
-      if (next > 0 && added.length > 0) this.#rereads.set(source, added)
-    }
+  /** Restores the routes of the last run. Must be called before `restore`. */
+  restoreRoutes(stored: StoredRoutes): void {
+    if (JSON.stringify(stored) !== JSON.stringify(this.#options.topicMapper.stored))
+      this.#lastRoutes = TopicMapper.parse(stored)
   }
 
-  /** Resumes reading for the restored subscriptions and for the retaining routes. */
-  async start(): Promise<void> {
-    const { subscriptions, topicMapper } = this.#options
-    const filters = (this.#restoredFilters = [...subscriptions.filters()])
-    for (const [topic, state] of this.#topics) {
-      if (this.#retainedTopics.has(topic) || topicMapper.isWanted(topic, filters)) continue
-      this.#parked.set(topic, state)
-      this.#topics.delete(topic)
-    }
-    await this.#refresh()
+  /** Restores the positions in a topic from before the restart. Must be called before `start`. */
+  restore(name: string, progress: Progress, isRestored = true): TopicFeed {
+    const topic = new TopicFeed(name, progress.topicId, isRestored, this.#options)
+    topic.restore(progress, this.#lastRoutes)
+    this.#topics.set(name, topic)
+    return topic
   }
 
-  /** Saves the live position from now on in the topics of a new persistent subscription. */
-  unpark(isSubscribed: (topic: string) => boolean): void {
-    for (const [topic, { sources }] of this.#parked) {
-      if (!isSubscribed(topic)) continue
-      this.#parked.delete(topic)
-      // With unchanged routes, the position has only outlived its subscriptions.
-      if (!this.#reroutedTopics.has(topic)) continue
-      const live = [...(this.#topics.get(topic)?.sources ?? [])]
-      if (live.every(([at, { next }]) => next <= (sources.get(at)?.next ?? 0))) continue
-      this.#options.warn(
-        `A new persistent subscription moves the saved position in Kafka topic ${topic} past unread ` +
-          'records. If a removed route was to deliver them, produce them again after restoring it',
-      )
+  /**
+   * Resumes reading for the restored subscribers and for the retaining routes. After an edit of the
+   * routes, it resolves when the edit has its place in each topic, and new retained messages are
+   * in.
+   */
+  async start(restored: readonly Subscriber[]): Promise<void> {
+    const lowestOwed = new Map<FeedPartition, number>()
+    for (const { inbox } of restored) {
+      for (const [source, offset] of inbox.unread)
+        lowestOwed.set(source, Math.min(offset, lowestOwed.get(source) ?? offset))
     }
+    for (const topic of this.#topics.values()) topic.forgetEarlierRoutes(lowestOwed)
+    this.#restoredFilters = [...this.#options.subscriptions.filters()]
+    const isEdited = this.#lastRoutes !== this.#options.topicMapper
+    const refreshed = this.#refresh()
+    if (isEdited) await refreshed
+    await this.#waitWhile(() => this.#channels().some(({ needsReread }) => needsReread))
   }
 
-  /** Resolves when the new routes with `retain` have read the earlier records. */
-  reread(): Promise<void> {
-    return this.#waitWhile(() => this.#rereads.size > 0)
+  /** Returns a topic's channels that have a position. */
+  channelsOf(topic: string): Channel[] {
+    return this.#topics.get(topic)?.channels.filter(({ isNew }) => !isNew) ?? []
   }
 
-  /** Returns the state of a partition, or undefined if its topic is not being read. */
-  source({ topic, partition }: TopicPartition): FeedPartition | undefined {
-    const reading = this.#topics.get(topic)
-    if (reading === undefined) return undefined
-    let source = reading.sources.get(partition)
-    if (source === undefined) {
-      const liveFrom = reading.state === 'restored' ? Infinity : 0
-      source = { topic, partition, next: 0, liveFrom, isGone: false }
-      reading.sources.set(partition, source)
-    }
-    return source
+  /** Returns the position in a partition's MQTT messages, or undefined if its topic is not read. */
+  messageSource({ topic, partition }: TopicPartition): FeedPartition | undefined {
+    return this.#topics.get(topic)?.channels[0]!.source(partition)
+  }
+
+  /** Returns the routes that the positions of `progress` belong to. */
+  routes(): StoredRoutes {
+    return this.#lastRoutes.stored
   }
 
   /**
    * Returns the positions to save: those of the retaining routes and of the persistent `filters`.
-   * A restored position stays while there is any such filter, because that filter may have read the
-   * topic through an earlier route.
    */
   progress(filters: ReadonlySet<string>): [string, Progress][] {
-    const { topicMapper } = this.#options
-    const all = new Map([...this.#topics, ...this.#parked])
-    const isKept = (topic: string): boolean =>
-      this.#retainedTopics.has(topic) || (filters.size > 0 && this.#restoredTopics.has(topic))
-    const others = [...all.keys()].filter((topic) => !isKept(topic))
-    const subscribed = this.#subscribedTopics.among(others, filters)
-    return [...all]
-      .filter(([topic]) => isKept(topic) || subscribed.has(topic))
-      .map(([topic, { topicId, sources }]) => {
-        const offsets = Object.fromEntries(Array.from(sources, ([at, { next }]) => [at, next]))
-        const unread = [...sources.values()].flatMap((one) => this.#rereads.get(one) ?? [])
-        const routes = topicMapper.retainingRoutes(topic).filter((one) => !unread.includes(one))
-        const routesHash = this.#reroutedTopics.has(topic)
-          ? undefined
-          : topicMapper.routesHash(topic)
-        return [topic, { topicId, offsets, routes, routesHash }]
-      })
+    const subscribed = this.#subscribedChannels.among(this.#channels(), filters)
+    const isKept = (channel: Channel): boolean =>
+      subscribed.has(channel) || (channel.route?.retain === true && !channel.isRemoved)
+    return [...this.#topics.values()].flatMap((topic) => {
+      const progress = topic.toStored(isKept)
+      return progress === undefined ? [] : [[topic.name, progress]]
+    })
   }
 
   /**
@@ -231,6 +160,30 @@ export class Feed {
     while (!(await this.#refresh()) && !this.#isClosed) {
       await this.#options.metadataClient.sleep(REFRESH_INTERVAL_MS)
     }
+  }
+
+  /**
+   * Returns the current end offsets for the removed routes that these filters match. If such a
+   * route returns, a new subscription must not get the records from before it was made. Never
+   * rejects.
+   */
+  async endsOfRemovedRoutes(filters: readonly string[]): Promise<PartitionOffsets> {
+    const { metadataClient: client } = this.#options
+    const isRemoved = (channel: Channel): boolean => channel.isRemoved && channel.isWanted(filters)
+    const topics = [...this.#topics.values()].filter(({ channels }) => channels.some(isRemoved))
+    const found = new Map<FeedPartition, number>()
+    if (topics.length === 0) return found
+    const ends = await client
+      .metadata(topics.map(({ name }) => name))
+      .then((response) => topicOffsets(client, response.topics, LAST_STABLE))
+      .catch(() => undefined)
+    for (const { name, channels } of topics) {
+      for (const channel of channels.filter(isRemoved)) {
+        for (const [partition, end] of ends?.get(name) ?? [])
+          found.set(channel.source(partition), end)
+      }
+    }
+    return found
   }
 
   /** Called after messages are written to a topic. Triggers a refresh if the topic is new. */
@@ -249,7 +202,6 @@ export class Feed {
   /** Stops reading and forgets all positions, because a reset restarts the offsets at 0. */
   async suspend(): Promise<void> {
     this.#isSuspended = true
-    this.#parked.clear()
     await this.subscribed([])
   }
 
@@ -260,9 +212,7 @@ export class Feed {
   async resume(): Promise<void> {
     this.#isSuspended = false
     await this.subscribed([])
-    const sources = [...this.#topics.values()].flatMap((topic) => [...topic.sources.values()])
-    const isBehind = ({ next, liveFrom, isGone }: FeedPartition) => next < liveFrom && !isGone
-    await this.#waitWhile(() => sources.some(isBehind))
+    await this.#waitWhile(() => this.#startingTopics.size > 0)
   }
 
   async #waitWhile(isBehind: () => boolean): Promise<void> {
@@ -275,6 +225,10 @@ export class Feed {
     this.#alarm?.cancel()
     this.#follower.close()
     for (const run of this.#roomWaiters.splice(0)) run()
+  }
+
+  #channels(): Channel[] {
+    return [...this.#topics.values()].flatMap(({ channels }) => channels)
   }
 
   #isIdle(): boolean {
@@ -298,9 +252,8 @@ export class Feed {
     const { metadataClient, clock } = this.#options
     if (this.#isClosed) return true
     if (this.#isIdle()) {
-      for (const topic of this.#topics.keys()) this.#dropTopic(topic)
-      this.#knownTopics = null
-      this.#restoredFilters = []
+      for (const topic of this.#topics.values()) this.#dropTopic(topic)
+      this.#setKnownTopics(null)
       return true
     }
     const response = await metadataClient.metadata(null).catch((error: unknown) => {
@@ -312,6 +265,12 @@ export class Feed {
     return response !== null
   }
 
+  #setKnownTopics(names: ReadonlySet<string> | null): void {
+    this.#knownTopics = names
+    this.#restoredFilters = []
+    this.#lastRoutes = this.#options.topicMapper
+  }
+
   #scheduleRefresh(clock: Clock): void {
     if (this.#isClosed) return
     this.#alarm = clock.at(clock.monotonic() + REFRESH_INTERVAL_MS, () => void this.#refresh())
@@ -319,26 +278,18 @@ export class Feed {
 
   async #followWanted(all: readonly TopicMetadata[]): Promise<void> {
     const { topicMapper, subscriptions } = this.#options
-    const ids = new Map(all.map(({ name, topicId }) => [name, topicId]))
-    for (const topic of this.#topics.keys()) if (!ids.has(topic)) this.#dropTopic(topic)
-    for (const [topic, { topicId, sources }] of this.#parked) {
-      if (ids.get(topic) === topicId) continue
-      for (const source of sources.values()) source.isGone = true
-      this.#parked.delete(topic)
-    }
+    const names = new Set(all.map(({ name }) => name))
+    for (const topic of this.#topics.values()) if (!names.has(topic.name)) this.#dropTopic(topic)
     const topics = all.filter((one) => one.errorCode === errors.NONE && !one.isInternal)
     const newFilters = this.#newFilters.splice(0)
     const wanted = topics.filter((topic) => {
       const name = topic.name!
       const reading = this.#reconcileTopic(topic)
-      if (reading !== undefined) return reading.state !== 'followed'
-      return topicMapper.isWanted(
-        name,
-        this.#knownTopics === null ? subscriptions.filters() : newFilters,
-      )
+      if (reading !== undefined) return !reading.isFollowed
+      const filters = this.#knownTopics === null ? subscriptions.filters() : newFilters
+      return this.#retainedTopics.has(name) || topicMapper.isWanted(name, filters)
     })
-    this.#knownTopics = new Set(topics.map(({ name }) => name!))
-    this.#restoredFilters = []
+    this.#setKnownTopics(new Set(topics.map(({ name }) => name!)))
     const results = await Promise.allSettled(wanted.map((topic) => this.#follow(topic)))
     const failure = results.find((result) => result.status === 'rejected')
     if (failure === undefined) return void this.#backoff.succeeded()
@@ -349,95 +300,103 @@ export class Feed {
 
   /**
    * Reconciles a topic's state with the cluster metadata and returns it, if the topic is being
-   * read. A newly created topic is read from its first record.
+   * read. A topic that was created since the last refresh or save is read from its first record.
    */
-  #reconcileTopic({ name, topicId, partitions }: TopicMetadata): TopicState | undefined {
-    const { topicMapper, subscriptions } = this.#options
+  #reconcileTopic({ name, topicId, partitions }: TopicMetadata): TopicFeed | undefined {
     const topic = name!
-    const isFirstRefresh = this.#knownTopics === null
     const old = this.#topics.get(topic)
     if (old?.topicId === topicId) {
       if (partitions.length !== old.partitionCount) this.#options.reading.invalidateTopic(topic)
       old.partitionCount = partitions.length
       this.#follower.addNewPartitions(topic, partitions.length)
-      for (const { partitionIndex: partition } of partitions) this.source({ topic, partition })
       return old
     }
-    if (old !== undefined) this.#dropTopic(topic)
+    if (old !== undefined) this.#dropTopic(old)
     else if (this.#knownTopics?.has(topic) === true) return undefined
-    const filters = isFirstRefresh ? this.#restoredFilters : subscriptions.filters()
-    if (!this.#retainedTopics.has(topic) && !topicMapper.isWanted(topic, filters)) return undefined
-    const state = isFirstRefresh ? 'restored' : 'waiting'
-    this.#topics.set(topic, { topicId, sources: new Map(), state })
-    return this.#topics.get(topic)
+    const isFirstRefresh = this.#knownTopics === null
+    const filters = isFirstRefresh
+      ? this.#restoredFilters
+      : [...this.#options.subscriptions.filters()]
+    const channels = this.#channelsAtBeginning(topic, filters)
+    if (channels.length === 0 && !this.#retainedTopics.has(topic)) return undefined
+    return this.restore(topic, { topicId, channels }, isFirstRefresh)
+  }
+
+  /** Returns the channels that would have read a topic from its creation, had the feed seen it. */
+  #channelsAtBeginning(topic: string, filters: readonly string[]): StoredChannel[] {
+    const isWritten = this.#lastRoutes.filterTest(topic)
+    const routes = this.#lastRoutes
+      .routesFrom(topic)
+      .filter(({ retain, filter }) => retain || filters.some((one) => overlap(filter, one)))
+    const messages = isWritten !== undefined && filters.some(isWritten) ? [undefined] : []
+    return [...messages, ...routes].map((route) => ({ route: route?.name, offsets: {} }))
   }
 
   /** Starts reading a topic. Rejects with KafkaError, PeerError or ClientError. */
   async #follow({ name, topicId, partitions }: TopicMetadata): Promise<void> {
-    const topic = name!
     const numbers = partitions.map(({ partitionIndex }) => partitionIndex)
-    const ends = await listOffsets(this.#options.metadataClient, topic, numbers, LAST_STABLE)
-    const known = this.#topics.get(topic)
-    const reading = known ?? { topicId, sources: new Map(), state: 'waiting' }
-    this.#topics.set(topic, reading)
-    const positions = new Map<number, number>()
-    for (const [partition, end] of ends) {
-      const source = this.source({ topic, partition })!
-      // If the log was truncated, new records reuse the lost offsets, so do not start after its
-      // end.
-      source.next = known === undefined ? end : Math.min(source.next, end)
-      source.liveFrom = Math.min(source.liveFrom, end)
-      positions.set(partition, this.#rereads.has(source) ? 0 : source.next)
-    }
-    if (this.#retainedTopics.has(topic)) this.#backlogs.set(reading, new BacklogOrder())
-    reading.state = 'followed'
-    this.#follower.add(topic, positions)
+    const ends = await listOffsets(this.#options.metadataClient, name!, numbers, LAST_STABLE)
+    const topic = this.#topics.get(name!) ?? new TopicFeed(name!, topicId, false, this.#options)
+    this.#topics.set(topic.name, topic)
+    topic.isFollowed = true
+    const starts = topic.start(ends)
+    if (starts === undefined) return
+    if (topic.reached(({ partition }) => starts.get(partition) ?? Infinity))
+      this.#startingTopics.add(topic)
+    this.#follower.add(topic.name, starts)
   }
 
-  #dropTopic(topic: string): void {
-    for (const source of this.#topics.get(topic)!.sources.values()) {
-      source.isGone = true
-      this.#rereads.delete(source)
-    }
-    this.#backlogs.delete(this.#topics.get(topic)!)
-    this.#topics.delete(topic)
-    this.#follower.remove(topic)
-    this.#options.reading.invalidateTopic(topic)
+  #dropTopic(topic: TopicFeed): void {
+    for (const { sources } of topic.channels) for (const one of sources.values()) one.isGone = true
+    this.#startingTopics.delete(topic)
+    this.#topics.delete(topic.name)
+    this.#follower.remove(topic.name)
+    this.#options.reading.invalidateTopic(topic.name)
   }
 
-  async #onRecords(partition: TopicPartition, records: readonly DecodedRecord[]): Promise<void> {
-    const source = this.source(partition)
-    if (source === undefined) return
+  async #onRecords(from: TopicPartition, records: readonly DecodedRecord[]): Promise<void> {
+    const topic = this.#topics.get(from.topic)
+    if (topic === undefined) return
+    const ranges = topic.sourcesOf(from.partition).map((source) => ({
+      source,
+      start: topic.ahead.has(source) ? source.next : 0,
+      end: source.channel.limit(from.partition),
+    }))
     // Store the retained messages before offering the records, because after a restart the feed
     // resumes after the last record that it offered.
-    if (this.#retainedTopics.has(source.topic)) await this.#retain(source, records)
-    const offer = createRecordFanout(this.#options, source)
-    const from = this.#rereads.has(source) ? source.next : 0
+    for (const { source, start, end } of ranges) {
+      const { route, needsReread } = source.channel
+      if (route?.retain !== true) continue
+      const unretained = records.filter(
+        ({ offset }) => (needsReread || offset >= start) && offset < end,
+      )
+      await this.#retain(topic, source, unretained)
+    }
     for (const record of records) {
-      if (record.offset < from) continue
-      if (this.#fullSubscribers.size > 0)
-        await new Promise<void>((resolve) => this.#roomWaiters.push(resolve))
-      if (this.#isClosed || source.isGone) return
-      offer(record)
-      source.next = record.offset + 1
+      for (const { source, start, end } of ranges) {
+        if (record.offset < start || record.offset >= end) continue
+        if (this.#fullSubscribers.size > 0)
+          await new Promise<void>((resolve) => this.#roomWaiters.push(resolve))
+        if (this.#isClosed || source.isGone) return
+        offerRecord(this.#options, source, record)
+        source.next = record.offset + 1
+      }
     }
   }
 
-  /** Retains the last record for each MQTT topic of the routes that have the `retain` option. */
-  async #retain(source: FeedPartition, records: readonly DecodedRecord[]): Promise<void> {
-    const { topicMapper, retained, clock } = this.#options
-    const { topic: kafkaTopic, partition } = source
-    const mappedTopicsOf = topicMapper.of(kafkaTopic)
-    const last = new Map<string, MappedTopic & { record: DecodedRecord }>()
+  /** Retains the last record for each MQTT topic of a route that has the `retain` option. */
+  async #retain(
+    { backlog }: TopicFeed,
+    source: FeedPartition,
+    records: readonly DecodedRecord[],
+  ): Promise<void> {
+    const { retained, clock } = this.#options
+    const { topic: kafkaTopic, partition, channel } = source
+    const last = new Map<string, MappedRecord & { record: DecodedRecord }>()
     for (const record of records) {
-      const only = record.offset < source.next ? this.#rereads.get(source) : undefined
-      for (const mapped of mappedTopicsOf(record)) {
-        const { topic, route } = mapped
-        if (route?.retain && only?.includes(route.name) !== false)
-          last.set(topic, { ...mapped, record })
-      }
+      const mapped = channel.map(record, partition)
+      if (mapped !== undefined) last.set(mapped.topic, { ...mapped, record })
     }
-    const backlog = this.#backlogs.get(this.#topics.get(kafkaTopic)!)
     const newest = [...last].filter(
       ([topic, { record }]) => backlog?.admit(topic, source, record) ?? true,
     )

@@ -7,11 +7,13 @@ import { HEADER_WEIGHT } from '../headers.ts'
 import { MAX_INBOXES_BYTES, MAX_QUEUED_BYTES, MAX_QUEUED_MESSAGES } from '../limits.ts'
 import type { Properties } from '../protocol/properties.ts'
 import type { Qos } from '../protocol/publish.ts'
+import type { Channel } from './channel.ts'
 import type { RecordPosition } from './retained.ts'
 import type { Share } from './share.ts'
 
-/** A partition that is read for subscribers. */
+/** The position of a channel in one partition. */
 export interface FeedPartition extends TopicPartition {
+  readonly channel: Channel
   /** The offset of the next record that the feed offers to subscribers. */
   next: number
   /**
@@ -47,10 +49,9 @@ export interface OutgoingMessage {
   /** The Kafka topic whose ACLs apply to the message. Null for the statistics under $SYS. */
   readonly kafkaTopic: string | null
   /**
-   * True if the message's MQTT topic is not routed to `kafkaTopic`, or if it is a retained message
-   * that a client published to kafka/TOPIC. With authorization enabled, such a message is not
-   * delivered. Otherwise, write permission on one Kafka topic would allow publishing under any MQTT
-   * topic.
+   * True if the message's MQTT topic is not routed to `kafkaTopic` first. With authorization
+   * enabled, such a message is not delivered. Otherwise, write permission on one Kafka topic would
+   * allow publishing under any MQTT topic.
    */
   readonly isForged: boolean
   /**
@@ -119,15 +120,11 @@ export class Inbox {
   readonly #isConnected: () => boolean
   readonly #waiting: Delivery[] = []
   #bytes = 0
-  /** The position of the last message that was removed from `waiting` to be sent. */
-  #lastSent: Position | undefined
   /**
    * For each partition, the offset from which QoS 1 and QoS 2 messages have not been queued and
    * must be reread from Kafka.
    */
   readonly unread = new Map<FeedPartition, number>()
-  /** Like `unread`, for messages that no current route delivers. These offsets are only saved. */
-  readonly parked = new Map<FeedPartition, number>()
 
   constructor(memory: InboxMemory, isConnected: () => boolean) {
     this.#memory = memory
@@ -174,9 +171,7 @@ export class Inbox {
     // Skip a message that will be reread anyway. An entry in `unread` is not enough to tell,
     // because new records can have lower offsets after the log was truncated.
     if (needsAcknowledgement && offset >= (this.unread.get(source) ?? Infinity)) return true
-    // A record can map to several MQTT topics. Queue all of its messages even if the queue is full,
-    // because rereading the record would duplicate those that are already queued.
-    if (!this.isFull() || isSameRecord(delivery.message, this.#waiting.at(-1)?.message)) {
+    if (!this.isFull()) {
       this.#waiting.push(delivery)
       this.#trackBytes(delivery, 1)
     } else if (needsAcknowledgement) this.unread.set(source, offset)
@@ -192,8 +187,6 @@ export class Inbox {
 
   removeFirst(count: number): void {
     if (count === 0) return
-    const { source, offset } = this.#waiting[count - 1]!.message
-    this.#lastSent = { source, offset }
     for (const delivery of this.#waiting.splice(0, count)) this.#trackBytes(delivery, -1)
   }
 
@@ -206,7 +199,7 @@ export class Inbox {
     for (const delivery of this.#waiting.splice(0)) {
       const { qos, message } = delivery
       const { source, offset } = message
-      if (qos === 0 || source === null || isSameRecord(message, this.#lastSent)) {
+      if (qos === 0 || source === null) {
         this.#waiting.push(delivery)
         continue
       }
@@ -218,7 +211,6 @@ export class Inbox {
   /** Discards all messages. Called when the subscriber ends. */
   clear(): void {
     this.unread.clear()
-    this.parked.clear()
     this.removeFirst(this.#waiting.length)
   }
 
@@ -230,7 +222,7 @@ export class Inbox {
 
   /** Returns the first unacknowledged offset in each partition that has one. */
   unacknowledgedOffsets(unacknowledged: Iterable<Delivery>): PartitionOffsets {
-    const unacknowledgedOffsets = new Map([...this.parked, ...this.unread])
+    const unacknowledgedOffsets = new Map(this.unread)
     for (const { qos, message } of [...unacknowledged, ...this.waiting]) {
       const { source, offset } = message
       if (qos === 0 || source === null) continue
@@ -239,12 +231,6 @@ export class Inbox {
     }
     return unacknowledgedOffsets
   }
-}
-
-type Position = Pick<OutgoingMessage, 'source' | 'offset'>
-
-function isSameRecord(one: Position, other: Position | undefined): boolean {
-  return one.source !== null && one.source === other?.source && one.offset === other.offset
 }
 
 /** Estimates the memory that a message's content uses, in bytes. */

@@ -9,15 +9,17 @@ import { ConnectionGate, type Serve } from '../../../net/gate.ts'
 import type { Address, Listening } from '../../../net/network.ts'
 import { PeerLog } from '../../../net/peer-log.ts'
 import { ANONYMOUS } from '../../../net/session.ts'
-import { TopicMapper, KAFKA_PREFIX } from './topic-mapper.ts'
+import { TopicMapper } from './topic-mapper.ts'
 import { CatchUp } from './catch-up.ts'
 import { Device, type ConnectionContext } from './device.ts'
-import { Feed } from './feed.ts'
+import { Feed, type FeedOptions } from './feed.ts'
 import type { Traffic } from '../forwarder.ts'
 import { ALL_PERMISSIONS, type Guard } from './guard.ts'
 import type { FeedPartition, Subscription } from './inbox.ts'
 import { KafkaSide, type KafkaSideOptions } from '../kafka-side.ts'
 import { MAX_CONNECTIONS, maxPacketBytes } from '../limits.ts'
+import { REASONS } from '../protocol/reasons.ts'
+import type { AnyRoute } from '../routes.ts'
 import { loadPacketFormat } from '../protocol/packets.ts'
 import type { ReplayRequest, RetainedReplay } from './replay.ts'
 import { RetainedMessages } from './retained.ts'
@@ -105,27 +107,20 @@ class MqttPort implements RunningMqttPort {
     const peers = (this.#peers = new PeerLog(clock, (level, line) =>
       log(level === 'debug' ? 'info' : level, line),
     ))
-    this.#kafka = new KafkaSide({
-      ...options,
-      facts: () => ({ devices: this.#devices.size, dropped: this.#statistics.counts.dropped }),
-      retain: (topic) => (isSystemTopic(topic) ? undefined : this.#retained.begin(topic)),
-      written: (topic) => this.#feed.written(topic),
-    })
+    const subscriptions = new SubscriptionTree<Subscription>()
+    this.#kafka = this.#kafkaSideFor(subscriptions)
     const { client, producer, forwarder } = this.#kafka
     const clientId = 'samsa-mqtt-subscribers'
     const toKafka = { network, clock, bootstrap, prefersBootstrap, clientId }
     const reading = new Client({ ...toKafka, hasOwnRetries: true })
     this.#readClient = reading
-    const topicMapper = this.#createTopicMapper()
-    const audience = {
-      topicMapper,
-      subscriptions: new SubscriptionTree<Subscription>(),
-    }
-    const retained = (this.#retained = this.#retainedMessages(topicMapper))
+    const topicMapper = new TopicMapper(options.routes, forwarder.destinations)
+    const audience = { topicMapper, subscriptions, ...this.#routeWarnings() }
+    const retained = (this.#retained = this.#retainedMessages())
     const onRetriableError = ({ message }: Error): void =>
       log('warn', `Cannot read from Kafka for MQTT subscribers, retrying: ${message}`)
     const feeding = { clock, reading, metadataClient: client, retained, onRetriableError }
-    const feed = (this.#feed = new Feed({ ...audience, ...feeding, warn: log.bind(null, 'warn') }))
+    const feed = (this.#feed = new Feed({ ...audience, ...feeding }))
     this.#catchUp = new CatchUp({
       ...audience,
       client: reading.fork(),
@@ -157,6 +152,8 @@ class MqttPort implements RunningMqttPort {
       counts: this.#statistics.counts,
       maxPacketBytes: () => maxPacketBytes(options.messageMaxBytes?.()),
       forwarder,
+      deadLetterCode: (topic) =>
+        subscriptions.match(topic).size > 0 ? REASONS.SUCCESS : REASONS.NO_MATCHING_SUBSCRIBERS,
       topicMapper,
       retained,
       sessions: this.#sessions,
@@ -166,6 +163,19 @@ class MqttPort implements RunningMqttPort {
       closed: (device) => void this.#devices.delete(device),
       note: (device, line) => this.#logDevice(device, line),
     }
+  }
+
+  #kafkaSideFor(subscriptions: SubscriptionTree<Subscription>): KafkaSide {
+    return new KafkaSide({
+      ...this.#options,
+      facts: () => ({ devices: this.#devices.size, dropped: this.#statistics.counts.dropped }),
+      retain: (topic) => (isSystemTopic(topic) ? undefined : this.#retained.begin(topic)),
+      delivers: (topic) => !isSystemTopic(topic),
+      // A filter that ends with # also matches a mistyped topic.
+      isExpected: (topic) =>
+        [...subscriptions.match(topic).keys()].some(({ filter }) => !filter.endsWith('#')),
+      written: (topic) => this.#feed.written(topic),
+    })
   }
 
   #replay(request: ReplayRequest): RetainedReplay {
@@ -200,31 +210,34 @@ class MqttPort implements RunningMqttPort {
     return new Statistics({ clock, version, subscriptions, census })
   }
 
-  #createTopicMapper(): TopicMapper {
-    const { clock, routes, deadLetterTopic, warnOfMistake: warn } = this.#options
+  #routeWarnings(): Pick<FeedOptions, 'warnOfRoute' | 'offered'> {
+    const { clock, warnOfMistake: warn } = this.#options
     const routeLog = warn ? new PeerLog(clock, (_level, line) => warn(line)) : this.#peers
-    return new TopicMapper({
-      routes,
-      deadLetterTopic,
-      forwarder: this.#kafka.forwarder,
-      warn: ({ text }, line) => routeLog.line('warn', text, line),
-    })
+    const warnOfRoute = ({ text }: AnyRoute, line: string): void =>
+      routeLog.line('warn', text, line)
+    const warned = new Set<AnyRoute>()
+    const offered = (topic: string): void => {
+      const { route } = this.#kafka.forwarder.destinations.of(topic)[0]!
+      if (!route?.field?.length || warned.has(route)) return
+      warned.add(route)
+      warnOfRoute(
+        route,
+        `Route '${route.text}': subscribers of ${topic} get only this field. To give them the whole ` +
+          "payload, put a route without value= first, and end it with 'continue'",
+      )
+    }
+    return { warnOfRoute, offered }
   }
 
-  #retainedMessages(topicMapper: TopicMapper): RetainedMessages {
-    const { client, producer } = this.#kafka
+  #retainedMessages(): RetainedMessages {
+    const { client, producer, forwarder } = this.#kafka
     return new RetainedMessages({
       clock: this.#options.clock,
       client,
       producer,
       warn: (line) => this.#peers.line('warn', RETAINED_TOPIC, line),
-      feedSource: (partition) => this.#feed.source(partition),
-      originOf: (topic) => ({
-        kafkaTopic: topicMapper.kafkaTopicFor(topic),
-        // A client that publishes to kafka/TOPIC is authorized for the Kafka topic of the matching
-        // route, not for TOPIC, so its message must not appear to come from TOPIC.
-        isForged: topic.startsWith(KAFKA_PREFIX),
-      }),
+      feedSource: (partition) => this.#feed.messageSource(partition),
+      kafkaTopicOf: (topic) => forwarder.destinations.topicOf(topic),
     })
   }
 
@@ -233,7 +246,6 @@ class MqttPort implements RunningMqttPort {
     await this.#kafka.reachable()
     await this.#retained.load()
     await this.#sessions.load()
-    await this.#feed.reread()
     const serve: Serve = (socket, left) => {
       const device = new Device(socket, this.#connectionContext, left)
       this.#devices.add(device)
@@ -295,12 +307,13 @@ class MqttPort implements RunningMqttPort {
     await this.#listener?.close()
     this.#gate?.close()
     const clock = stoppableClock(this.#options.clock)
-    const late = new Promise<void>((resolve) =>
-      clock.at(clock.monotonic() + STOP_TIMEOUT_MS, resolve),
-    )
+    const stopBy = clock.monotonic() + STOP_TIMEOUT_MS
+    const late = new Promise<void>((resolve) => clock.at(stopBy, resolve))
     await Promise.race([late, Promise.all(Array.from(this.#devices, (device) => device.drain()))])
     clock.stop()
     for (const { link } of this.#devices) link.destroy(null)
+    this.#sessions.publishDelayedWills()
+    await this.#kafka.flush(stopBy - this.#options.clock.monotonic())
     this.#connectionContext.deadlines.stop()
     this.#statistics.close()
     this.#retained.close()

@@ -43,7 +43,7 @@ export interface ReplayStore {
   readonly writes: TopicMap<RetainedWrites>
   /** The version of the newest retained message when the subscription was made. */
   readonly version: number
-  readonly originOf: (topic: string) => Pick<OutgoingMessage, 'kafkaTopic' | 'isForged'>
+  readonly kafkaTopicOf: (topic: string) => string
   readonly feedSource: (partition: TopicPartition) => FeedPartition | undefined
 }
 
@@ -128,8 +128,7 @@ export class Replay implements RetainedReplay {
     if (kept.version > this.#store.version) {
       if (ahead !== undefined || (subscription.noLocal && publisher === clientId)) return undefined
     } else if (ahead !== undefined && isNew) subscription.replayed.set(topic, ahead)
-    const origin =
-      kafkaTopic === undefined ? this.#store.originOf(topic) : { kafkaTopic, isForged: false }
+    const origin = { kafkaTopic: kafkaTopic ?? this.#store.kafkaTopicOf(topic), isForged: false }
     const content = { topic, payload, qos, properties: propertiesOf(headers), timestamp }
     return { ...content, ...origin, isRetained: true, source: null, offset: -1 }
   }

@@ -4,7 +4,7 @@
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import type { RecordHeader } from '../../../../protocol/records/index.ts'
 import type { Client, Producer, TopicPartition } from '../../../client/index.ts'
-import { createCompacted, readCompacted } from './compacted-topic.ts'
+import { createCompacted, readCompacted } from '../compacted-topic.ts'
 import { headersOf, headerText, isExpired, propertiesOf } from '../headers.ts'
 import { hasExpiry, qosOf, SOURCE_HEADER, weightOf, withQos } from '../headers.ts'
 import type { FeedPartition } from './inbox.ts'
@@ -19,11 +19,8 @@ export interface RetainedOptions {
   readonly client: Client
   readonly producer: Pick<Producer, 'send'>
   readonly warn: (line: string) => void
-  /**
-   * Returns the `kafkaTopic` and `isForged` fields for a message that a device has published to an
-   * MQTT topic.
-   */
-  readonly originOf: ReplayStore['originOf']
+  /** Returns the Kafka topic whose ACLs apply to a device's message on an MQTT topic. */
+  readonly kafkaTopicOf: ReplayStore['kafkaTopicOf']
   /** Returns the feed's state of a partition, or undefined if the feed does not read it. */
   readonly feedSource: ReplayStore['feedSource']
 }
@@ -176,8 +173,9 @@ export class RetainedMessages {
   keep(message: RetainedMessage, done: () => void): void {
     if (!this.#hasRoomFor(message)) {
       this.#warnOnce()
-      done()
-      return
+      // The topic's earlier message is outdated now.
+      if (this.#messages.get(message.topic) === undefined) return done()
+      return this.keep({ ...message, payload: Buffer.alloc(0) }, done)
     }
     this.#set(message)
     this.#write(message, done)
@@ -228,9 +226,9 @@ export class RetainedMessages {
 
   /** Returns the retained messages to send to a new subscription. */
   replay(request: ReplayRequest): Replay {
-    const { originOf, feedSource } = this.#options
+    const { kafkaTopicOf, feedSource } = this.#options
     const state = { messages: this.#messages, writes: this.#writes, version: this.#version }
-    return new Replay({ ...state, originOf, feedSource }, request)
+    return new Replay({ ...state, kafkaTopicOf, feedSource }, request)
   }
 
   #hasRoomFor(message: RetainedMessage): boolean {

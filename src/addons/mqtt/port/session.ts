@@ -114,8 +114,10 @@ export class Session implements Subscriber {
    * sent for shared subscriptions are not counted.
    */
   undeliveredOffsets(): PartitionOffsets {
-    const sent = [...this.#window.items.values()]
-    return this.inbox.unacknowledgedOffsets(sent.filter(({ share }) => share === undefined))
+    const sent = [...this.#window.items].flatMap(([id, delivery]) =>
+      delivery.share === undefined && !this.#qos2.isReleased(id) ? delivery : [],
+    )
+    return this.inbox.unacknowledgedOffsets(sent)
   }
 
   /** Returns true if the current permissions allow the session to receive the message. */

@@ -19,7 +19,9 @@ import { StateTopic, type StateTopicOptions } from './state-topic.ts'
 import type { ClientCounts } from './statistics.ts'
 import { readProgress, readSession, fromStoredOffsets, SESSION_KEY } from './stored-sessions.ts'
 import {
+  readRoutes,
   readShare,
+  ROUTES_KEY,
   SHARE_KEY,
   type StoredSession,
   toStoredOffsets,
@@ -92,6 +94,7 @@ export class Sessions {
    * restart those topics would be read from the beginning.
    */
   readonly #pendingSubscriptions = new Set<Subscription>()
+  #isClosing = false
 
   constructor(options: SessionsOptions) {
     this.#options = options
@@ -117,41 +120,38 @@ export class Sessions {
     const texts = await this.#state.load()
     const restore = <Stored>(
       prefix: string,
-      read: (text: string) => Stored | undefined,
+      read: (text: string, name: string) => Stored | undefined,
       take: (name: string, stored: Stored) => void,
     ): void => {
       for (const [key, text] of texts) {
         if (!key.startsWith(prefix)) continue
-        const stored = read(text)
+        const stored = read(text, key.slice(prefix.length))
         if (stored === undefined)
           warn(`Discarding the saved MQTT session state '${key}' because it cannot be parsed`)
         else take(key.slice(prefix.length), stored)
       }
     }
-    restore(TOPIC_KEY, readProgress, (topic, progress) => feed.restore(topic, progress))
+    restore(ROUTES_KEY, readRoutes, (_, routes) => feed.restoreRoutes(routes))
+    restore(
+      TOPIC_KEY,
+      (text, topic) => readProgress(text, topic, topicMapper.routesFrom(topic)),
+      (topic, progress) => feed.restore(topic, progress),
+    )
     restore(SESSION_KEY, readSession, (clientId, stored) => this.#restore(clientId, stored))
     restore(SHARE_KEY, readShare, (filter, undelivered) => {
       const share = this.#shares.get(filter)
       if (share !== undefined) this.#restoreQueue(share, [withoutShare(filter)], undelivered)
     })
-    void feed.start().then(() => this.#warnOfParkedMessages())
-    for (const subscriber of [...this.#persistent.values(), ...this.#shares.values()])
-      subscriber.progress()
+    const subscribers = [...this.#persistent.values(), ...this.#shares.values()]
+    await feed.start(subscribers)
+    for (const subscriber of subscribers) subscriber.progress()
     // The position of a retaining route must be saved even without persistent sessions.
-    if (texts.size > 0 || topicMapper.retainedTopics().size > 0) void this.#state.save()
+    if (texts.size > 0 || topicMapper.retainedTopics().size > 0) {
+      const saved = this.#state.save()
+      // The saved packet identifiers must be gone before their clients can use them again.
+      if ([...this.#persistent.values()].some(({ unreleased }) => unreleased.size > 0)) await saved
+    }
     this.#endSessionsOfRemovedUsers(new Set())
-  }
-
-  #warnOfParkedMessages(): void {
-    const owners = new Map<string, string>()
-    for (const [name, { inbox }] of [...this.#shares, ...this.#persistent])
-      for (const { topic, isGone } of inbox.parked.keys()) if (!isGone) owners.set(topic, name)
-    if (owners.size === 0) return
-    const topics = Array.from(owners, ([topic, name]) => `${topic} (such as for ${name})`)
-    this.#options.warn(
-      `No route delivers the queued MQTT messages in Kafka topic ${topics.join(', ')}. Start with ` +
-        'the earlier routes to deliver them, or connect those clients with a clean session to discard them',
-    )
   }
 
   /**
@@ -172,10 +172,19 @@ export class Sessions {
     deadlines.set(clock.monotonic() + REMOVED_USER_MS, again)
   }
 
+  /** Publishes the wills that wait for their delay, because a stopped broker cannot. */
+  publishDelayedWills(): void {
+    for (const session of this.#wills.keys()) this.#stopWaiting(session)!.publish()
+  }
+
   /**
    * Saves the sessions a final time. Resolves when the write to Kafka succeeds, fails or times out.
    */
   close(): Promise<void> {
+    this.#isClosing = true
+    for (const session of this.#persistent.values()) {
+      if (session.unreleased.size > 0) session.stored = undefined
+    }
     return this.#state.close()
   }
 
@@ -256,17 +265,11 @@ export class Sessions {
 
   /** Adds subscriptions. Resolves once no matching message can be missed, even across a restart. */
   async subscribe(session: Session, grants: ReadonlyMap<string, Grant>): Promise<void> {
-    const { feed, replay, topicMapper } = this.#options
-    const { clientId, inbox } = session
+    const { feed, replay } = this.#options
+    const { clientId } = session
     const filters = [...grants.keys()].map(withoutShare)
-    const isSubscribed = (topic: string): boolean => topicMapper.isWanted(topic, filters)
-    // A partition has one saved offset, so a parked one would repeat the new messages.
-    for (const one of inbox.parked.keys()) if (isSubscribed(one.topic)) inbox.parked.delete(one)
     const undelivered = [...session.undeliveredOffsets().keys()]
-    const here =
-      undelivered.length === 0
-        ? NO_OFFSETS
-        : new Map(undelivered.map((source) => [source, source.next]))
+    const here = new Map(undelivered.map((source) => [source, source.next]))
     const startReplays: (() => void)[] = []
     const subscriptions = Array.from(grants, ([filter, { retainHandling, ...options }]) => {
       const old = session.subscriptions.get(filter)
@@ -282,7 +285,9 @@ export class Sessions {
       return subscription
     })
     await feed.subscribed(filters)
-    if (this.#isPersistent(session)) feed.unpark(isSubscribed)
+    if (this.#isPersistent(session)) {
+      for (const [source, end] of await feed.endsOfRemovedRoutes(filters)) here.set(source, end)
+    }
     for (const start of startReplays) start()
     for (const subscription of subscriptions) this.#pendingSubscriptions.delete(subscription)
     await this.#saveIfPersistent(session)
@@ -399,16 +404,14 @@ export class Sessions {
     this.#counts[isShared(filter) ? 'sharedSubscriptions' : 'subscriptions'] += change
   }
 
-  #restoreOffsets(stored: StoredSession['owed']): PartitionOffsets {
-    const { feed } = this.#options
-    return stored.length === 0 ? NO_OFFSETS : fromStoredOffsets(stored, (one) => feed.source(one))
+  #restoreOffsets(stored: StoredSession['owed'], filters: string[]): PartitionOffsets {
+    if (stored.length === 0) return NO_OFFSETS
+    return fromStoredOffsets(stored, filters, (topic) => this.#options.feed.channelsOf(topic))
   }
 
   #restoreQueue({ inbox }: Subscriber, filters: string[], owed: StoredSession['owed']): void {
-    for (const [source, offset] of this.#restoreOffsets(owed)) {
-      if (this.#options.topicMapper.isWanted(source.topic, filters))
-        inbox.unread.set(source, offset)
-      else inbox.parked.set(source, offset)
+    for (const [source, offset] of this.#restoreOffsets(owed, filters)) {
+      if (source.channel.isWanted(filters)) inbox.unread.set(source, offset)
     }
   }
 
@@ -420,14 +423,15 @@ export class Sessions {
     session.mayHoldOldIds = true
     session.expirySeconds = expirySeconds
     session.host = host
+    for (const messageId of stored.unreleased ?? []) session.unreleased.set(messageId, 'in Kafka')
     if (host !== undefined) session.permissions = this.#options.permissionsOf(user, host)
     for (const subscription of stored.subscriptions) {
       const { filter, qos, noLocal = false, retainAsPublished = false, id = 0 } = subscription
       const options = { filter, qos, noLocal, retainAsPublished, id, replayed: new Map() }
-      const since = this.#restoreOffsets(subscription.since)
+      const since = this.#restoreOffsets(subscription.since, [filter])
       this.#add(session, { ...options, subscriber: session, since, isRestored: true })
     }
-    this.#restoreQueue(session, [...session.subscriptions.keys()], undelivered)
+    this.#restoreQueue(session, [...session.subscriptions.keys()].map(withoutShare), undelivered)
     for (const topic of new Set(Array.from(session.inbox.unread.keys(), (one) => one.topic))) {
       if (session.permissions.mayRead(topic)) continue
       this.#options.warn(`Discarding queued messages of ${clientId}: ${user} may not read ${topic}`)
@@ -456,6 +460,7 @@ export class Sessions {
     for (const [topic, progress] of this.#options.feed.progress(filters)) {
       texts.set(TOPIC_KEY + topic, JSON.stringify(progress))
     }
+    if (texts.size > 0) texts.set(ROUTES_KEY, JSON.stringify(this.#options.feed.routes()))
     return texts
   }
 
@@ -471,18 +476,15 @@ export class Sessions {
         ...(retainAsPublished && { retainAsPublished }),
         ...(id !== 0 && { id }),
       }))
-    // A restart cannot deliver the messages of an ended subscription, and would blame the routes.
-    const filters = subscriptions.map(({ filter }) => filter)
-    const owed = [...session.undeliveredOffsets()].filter(
-      ([source]) =>
-        session.inbox.parked.has(source) ||
-        this.#options.topicMapper.isWanted(source.topic, filters),
+    const unreleased = [...session.unreleased].flatMap(([id, state]) =>
+      state === 'in Kafka' ? id : [],
     )
     return {
       user,
       host,
       subscriptions,
-      owed: toStoredOffsets(new Map(owed)),
+      owed: toStoredOffsets(session.undeliveredOffsets()),
+      ...(this.#isClosing && unreleased.length > 0 && { unreleased }),
       ...(expirySeconds !== NEVER_EXPIRES && { expirySeconds }),
       ...(leftAt !== null && { leftAt }),
     }

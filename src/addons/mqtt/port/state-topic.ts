@@ -7,7 +7,7 @@ import type { Alarm } from '../../../../base/clock.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { asError } from '../../../client/errors.ts'
 import { type Client, hasCode, isRecordError, type Producer } from '../../../client/index.ts'
-import { createCompacted, readCompacted, waitForTopic } from './compacted-topic.ts'
+import { createCompacted, readCompacted, waitForTopic } from '../compacted-topic.ts'
 import { SESSIONS_TOPIC } from '../own-topics.ts'
 import { textOf } from '../protocol/topic-filter.ts'
 

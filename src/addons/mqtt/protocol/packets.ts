@@ -6,7 +6,7 @@ import * as library from './bundled-mqtt-packet.ts'
 import { checkLayout } from './packet-layout.ts'
 import { FieldReader, type Properties } from './properties.ts'
 import { type Publish, readPublish, type Version } from './publish.ts'
-import { MalformedPacket, REASONS } from './reasons.ts'
+import { isFailure, MalformedPacket, REASONS } from './reasons.ts'
 
 export type { IConnectPacket, Packet } from 'mqtt-packet'
 
@@ -31,6 +31,8 @@ export interface PacketFormat {
 
 const CONNECT = 1
 const PUBLISH = 3
+const PUBACK_HEAD = 0x40
+const PUBACK_SUCCESSES: readonly number[] = [REASONS.SUCCESS, REASONS.NO_MATCHING_SUBSCRIBERS]
 
 export function loadPacketFormat(): PacketFormat {
   // A parser switches to the version of the last CONNECT that it has seen, so CONNECT packets get a
@@ -44,6 +46,7 @@ export function loadPacketFormat(): PacketFormat {
       rejectProtocolLevel(bytes)
       return checkedConnect(connect(bytes) as Mqtt.IConnectPacket, bytes)
     }
+    if (bytes[0] === PUBACK_HEAD) return readPuback(bytes, version)
     const packet = others[version](bytes) as Exclude<Mqtt.Packet, Mqtt.IPublishPacket>
     const ofFive = checkLayout(packet.cmd, bytes, version)
     return ofFive === undefined ? packet : Object.assign(packet, { ofFive })
@@ -51,6 +54,19 @@ export function loadPacketFormat(): PacketFormat {
   const generate = (packet: Mqtt.Packet, protocolVersion: Version = 4): Buffer =>
     library.generate(packet, { protocolVersion })
   return { generate, parse }
+}
+
+/** mqtt-packet rejects failure codes that the standard does not list, and Mosquitto sends 0x95. */
+function readPuback(bytes: Buffer, version: Version): ReceivedPacket {
+  const ofFive = checkLayout('puback', bytes, version)
+  const reader = new FieldReader(bytes, 1)
+  reader.varint(version === 5)
+  const messageId = reader.packetId()
+  const reasonCode = bytes[reader.at] ?? REASONS.SUCCESS
+  if (!isFailure(reasonCode) && !PUBACK_SUCCESSES.includes(reasonCode))
+    throw new MalformedPacket(`PUBACK has the unknown reason code ${reasonCode}`)
+  const packet = { cmd: 'puback', messageId, reasonCode } as const
+  return ofFive === undefined ? packet : { ...packet, ofFive }
 }
 
 function createParser(protocolVersion: Version): (bytes: Buffer) => Mqtt.Packet {

@@ -32,7 +32,9 @@ export interface Client {
 
 /** The topics of the broker and its add-ons. */
 export function isOwnTopic(name: string): boolean {
-  return isInternalTopic(name) || /^(__mqtt_sessions|_schemas|_samsa-seeding)$/.test(name)
+  return (
+    isInternalTopic(name) || /^(__mqtt_sessions|__mqtt_bridges|_schemas|_samsa-seeding)$/.test(name)
+  )
 }
 
 export class Clients {

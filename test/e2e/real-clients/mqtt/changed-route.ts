@@ -3,7 +3,7 @@ import { programOutput } from '../../../support/program.ts'
 import type { Trial } from '../trial.ts'
 import { startBehindMosquitto } from './parts.ts'
 
-/** More than the bridge's Receive Maximum, so that queued messages also arrive after the SUBACK. */
+/** More than Mosquitto's window in MQTT 3.1.1, so that queued messages also follow the SUBACK. */
 const QUEUED = 5000
 const CHANGES = ['cars/+/speed', 'cars/#', '+/a/speed', '$share/g/cars/+/speed', '#']
 

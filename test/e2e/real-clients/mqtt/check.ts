@@ -3,6 +3,7 @@
 import { runProgram } from '../../../support/program.ts'
 import { requireInstalled, requireKcat, requirePython } from '../prepare.ts'
 import type { Check, Trial } from '../trial.ts'
+import { bursts } from './bursts.ts'
 import { changedRoute } from './changed-route.ts'
 import { clients } from './clients.ts'
 import { ALL_MESSAGES, responding, behindMosquitto, onOwnPort, sending } from './fleet.ts'
@@ -14,6 +15,7 @@ const PARTS: Readonly<Record<string, (trial: Trial) => Promise<void>>> = {
   'messages through the own port of samsa run': underRun,
   'changed routes in 3.1.1': (trial) => changedRoute(trial, '3.1.1'),
   'changed routes in 5': (trial) => changedRoute(trial, '5'),
+  'bursts through a default Mosquitto': bursts,
   'a Mosquitto bridge': mosquittoBridge,
   'messages through the own port': (trial) => onOwnPort(trial, sending),
   'messages through Mosquitto in 3.1.1': (trial) => behindMosquitto(trial, sending, '3.1.1'),

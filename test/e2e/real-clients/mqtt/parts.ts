@@ -20,11 +20,12 @@ export async function startBehindMosquitto(
   trial: Trial,
   routes: readonly string[],
   version: string,
+  limits = ['max_queued_messages 0'],
 ) {
   const [kafka, port] = [await stablePort(), await stablePort()]
   const home = trial.directory()
   const settings = [`listener ${port} 127.0.0.1`, 'allow_anonymous true', 'persistence true']
-  settings.push(`persistence_location ${home}/`, 'max_queued_messages 0', 'user root')
+  settings.push(`persistence_location ${home}/`, ...limits, 'user root')
   const file = path.join(home, 'mosquitto.conf')
   writeFileSync(file, settings.join('\n'))
   const mosquitto = new Part(trial, 'mosquitto', /running/, ['mosquitto', '-c', file])
@@ -56,6 +57,10 @@ export class Part {
     const [command, ...words] = this.#words
     this.#program = startProgram(command!, words, { logFile: this.#logFile })
     await this.#program.line(this.#isReady, 60_000)
+  }
+
+  pid(): number {
+    return this.#program!.pid
   }
 
   async kill(): Promise<void> {

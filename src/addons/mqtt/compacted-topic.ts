@@ -1,9 +1,9 @@
-// Creates and reads the compacted topics in which the MQTT port stores its state.
-import { Backoff } from '../../../../base/retry.ts'
-import { errors } from '../../../../protocol/errors.ts'
-import { Codecs, type DecodedRecord } from '../../../../protocol/records/index.ts'
-import { createTopics } from '../../../client/admin.ts'
-import { type Client, consume, KafkaError } from '../../../client/index.ts'
+// Creates and reads the compacted topics in which the MQTT port and the bridge store their state.
+import { Backoff } from '../../../base/retry.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
+import { createTopics } from '../../client/admin.ts'
+import { type Client, consume, KafkaError } from '../../client/index.ts'
 
 /**
  * Creates a compacted topic with one partition. Returns false if it already exists.

@@ -1,0 +1,80 @@
+// Gives each outbound route of the bridge its own position in a partition, so that an edit of the
+// routes neither skips a record nor publishes an old one:
+// - A route continues where it has stopped, even after runs without it.
+// - A new route with `retain` starts at the beginning, as do all routes at the first start.
+// - Any other new route takes over from the topic's routes of the last run, or starts at the end.
+import type { TopicPartition, TopicPartitionOffset } from '../../../client/index.ts'
+import { formatTopicPartition } from '../../../client/topic-partition.ts'
+import type { OutwardRoute } from '../outward-routes.ts'
+import { type BridgeRun, hashOf, metadataOf, readCommit } from './commit-metadata.ts'
+
+/** The position of a route that starts with the partition's oldest record. */
+export const BEGINNING = -1
+/** The positions of further removed routes are forgotten. */
+const MAX_REMOVED_ROUTES = 50
+
+export class RoutePositions {
+  readonly #hashes: ReadonlyMap<OutwardRoute, string>
+  /** The Kafka topics that the last run has published, if that is known. */
+  readonly #lastTopics: ReadonlySet<string> | undefined
+  /** The offsets at which this run starts, by partition name and route hash. */
+  readonly #starts = new Map<string, ReadonlyMap<string, number>>()
+
+  constructor(routes: readonly OutwardRoute[], lastRoutes: readonly OutwardRoute[] | undefined) {
+    this.#hashes = new Map(routes.map((route) => [route, hashOf(route.name)]))
+    this.#lastTopics = lastRoutes && new Set(lastRoutes.map(({ kafkaTopic }) => kafkaTopic))
+  }
+
+  /** Returns true if the last run had no route for a topic. */
+  isNew(topic: string): boolean {
+    return this.#lastTopics?.has(topic) === false
+  }
+
+  /**
+   * Sets the positions in a partition, and returns the lowest. `end` is its end offset, if the
+   * partition existed when its topic got a new route.
+   */
+  resume(
+    place: TopicPartition,
+    committed: TopicPartitionOffset | undefined,
+    end: number | undefined,
+  ): number {
+    const saved = committed && readCommit(committed)?.positions
+    const startOf = (route: OutwardRoute): number => {
+      if (committed !== undefined && saved === undefined) return committed.offset
+      return route.retain ? BEGINNING : (end ?? committed?.offset ?? BEGINNING)
+    }
+    const current = this.#routesOf(place.topic).map(([route, hash]) => {
+      // What a route has published with `retain` is not repeated without that option.
+      const retaining = saved?.get(hashOf(`${route.mapping} retain`))
+      const own = saved?.get(hash) ?? retaining
+      return [hash, own === undefined ? startOf(route) : Math.max(own, retaining ?? 0)] as const
+    })
+    const removed = [...(saved ?? [])].filter(([hash]) => current.every(([one]) => one !== hash))
+    const starts = new Map([...current, ...removed.slice(0, MAX_REMOVED_ROUTES)])
+    this.#starts.set(formatTopicPartition(place), starts)
+    return current.reduce((lowest, [, start]) => Math.min(lowest, start), Infinity)
+  }
+
+  /** Returns the offset below which a route skips the records of a partition. */
+  startOf(place: TopicPartition, route: OutwardRoute): number {
+    return this.#starts.get(formatTopicPartition(place))?.get(this.#hashes.get(route)!) ?? BEGINNING
+  }
+
+  /** Forgets the positions in a partition whose offsets are being reused. */
+  forget(place: TopicPartition): void {
+    this.#starts.delete(formatTopicPartition(place))
+  }
+
+  /** Adds the metadata to an offset before which all current routes have published the records. */
+  toCommit(place: TopicPartitionOffset, run: BridgeRun): TopicPartitionOffset {
+    const positions = new Map(this.#starts.get(formatTopicPartition(place)))
+    for (const [, hash] of this.#routesOf(place.topic))
+      positions.set(hash, Math.max(place.offset, positions.get(hash) ?? 0))
+    return { ...place, metadata: metadataOf(place.offset, positions, run) }
+  }
+
+  #routesOf(topic: string): [OutwardRoute, string][] {
+    return [...this.#hashes].filter(([{ kafkaTopic }]) => kafkaTopic === topic)
+  }
+}

@@ -1,0 +1,102 @@
+// Stores the routes that a bridge has applied, so that its next run can tell which ones are new.
+// The key is `DIRECTION HOST:PORT CLIENT-ID`, and the value is a JSON array of routes.
+import { asError, isRetriableError } from '../../../client/errors.ts'
+import { type Client, produce } from '../../../client/index.ts'
+import { createCompacted, readCompacted, waitForTopic } from '../compacted-topic.ts'
+import { BRIDGES_TOPIC } from '../own-topics.ts'
+import { textOf } from '../protocol/topic-filter.ts'
+import { type AnyRoute, parseStoredRoutes } from '../routes.ts'
+
+type Direction = AnyRoute['direction']
+
+export interface SavedRoutesOptions {
+  readonly client: Client
+  /** The MQTT broker's address and the client ID. */
+  readonly name: string
+  readonly routes: readonly AnyRoute[]
+  readonly warn: (line: string) => void
+}
+
+export class SavedRoutes {
+  readonly #options: SavedRoutesOptions
+  readonly #values = new Map<string, string>()
+  #hasFailed = false
+  readonly #closing = new AbortController()
+  #lastSave: Promise<void> = Promise.resolve()
+
+  constructor(options: SavedRoutesOptions) {
+    this.#options = options
+  }
+
+  /** Never rejects. Without its saved routes, the bridge takes every route to be unchanged. */
+  load(): Promise<void> {
+    const { client, name } = this.#options
+    return this.#retry(client.requestTimeoutMs, async () => {
+      // List all topics, because a request for a missing topic shows up as a client error.
+      const { topics } = await client.metadata(null)
+      if (!topics.some((topic) => topic.name === BRIDGES_TOPIC)) return
+      await readCompacted(client, BRIDGES_TOPIC, ({ key, value }) => {
+        if (key !== null && textOf(key).endsWith(name))
+          this.#values.set(textOf(key), value === null ? '' : textOf(value))
+      })
+    })
+  }
+
+  /** Returns the saved routes, or undefined if there are none. */
+  last(direction: Direction): AnyRoute[] | undefined {
+    try {
+      const texts = JSON.parse(this.#values.get(this.#keyOf(direction)) ?? '') as unknown[]
+      return parseStoredRoutes(texts.map(String))
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Saves the current routes of one direction, if they have changed. */
+  save(direction: Direction): void {
+    const routes = this.#options.routes.filter((route) => route.direction === direction)
+    const key = this.#keyOf(direction)
+    const value = JSON.stringify(routes.map(({ text }) => text))
+    if (this.#values.get(key) === value) return
+    this.#values.set(key, value)
+    this.#lastSave = this.#lastSave.then(() => this.#write(key, value))
+  }
+
+  /** Resolves when the saves have ended, or after `timeoutMs`. */
+  async close(timeoutMs: number): Promise<void> {
+    await Promise.race([this.#lastSave, this.#options.client.sleep(timeoutMs)])
+    this.#closing.abort()
+  }
+
+  #write(key: string, value: string): Promise<void> {
+    const { client } = this.#options
+    return this.#retry(Infinity, async () => {
+      const { topics } = await client.metadata(null)
+      if (!topics.some(({ name }) => name === BRIDGES_TOPIC)) {
+        await createCompacted(client, BRIDGES_TOPIC)
+        await waitForTopic(client, BRIDGES_TOPIC)
+      }
+      await produce(client, BRIDGES_TOPIC, [{ key: Buffer.from(key), value: Buffer.from(value) }])
+    })
+  }
+
+  /** Warns once of a lasting failure. The routes' own warnings report an outage of Kafka. */
+  async #retry(timeoutMs: number, attempt: () => Promise<void>): Promise<void> {
+    const { client, warn } = this.#options
+    const { signal } = this.#closing
+    try {
+      await client.retry(attempt, { timeoutMs, signal, isRetriable: isRetriableError })
+    } catch (error) {
+      if (this.#hasFailed || signal.aborted) return
+      this.#hasFailed = true
+      warn(
+        `Cannot keep the routes in Kafka topic ${BRIDGES_TOPIC}, so a later run may repeat old ` +
+          `messages: ${asError(error).message}. The bridge needs CREATE, READ and WRITE on that topic`,
+      )
+    }
+  }
+
+  #keyOf(direction: Direction): string {
+    return `${direction} ${this.#options.name}`
+  }
+}
