@@ -1,6 +1,6 @@
 // A learner's progress, as 0.10.0 and earlier releases saved it in lab.json and in the browser.
 import { expect, test } from 'vitest'
-import { migrateBookmarks, readBookmarks } from '../../src/addons/lab/bookmarks.ts'
+import { bookmarksOf, readLog, writeLog } from '../../src/addons/lab/bookmarks.ts'
 import { readLibrary } from '../../src/addons/lab/library.ts'
 import { lessonFiles } from '../addons/lab/lesson-files.ts'
 
@@ -8,8 +8,12 @@ const files = lessonFiles().map(([name, text]) => ({ name: name.replace('.md', '
 const { lessons } = readLibrary({ version: '1', files })
 const NAMES = lessons.map(({ name }) => name)
 
-const open = (saved: object, names = NAMES) =>
-  migrateBookmarks(readBookmarks(JSON.stringify(saved))!, names)
+/** Returns the progress that the lab shows, and checks that saving it again changes nothing. */
+function open(saved: object, names = NAMES) {
+  const log = readLog(JSON.stringify(saved), names)!
+  expect(readLog(writeLog(log), names)).toEqual(log)
+  return bookmarksOf(log)
+}
 
 // The titles are those of the steps that 0.10.0 opens.
 test.each([
@@ -29,7 +33,6 @@ test.each([
     const migrated = open({ last: name, steps: { [name]: number }, finished: [] })
     expect(migrated.last).toBe(lesson)
     expect(lessons[NAMES.indexOf(lesson)].steps[migrated.steps[lesson]].title).toBe(title)
-    expect(open(migrated)).toEqual(migrated)
   },
 )
 
@@ -37,7 +40,6 @@ test('keeps all other progress, and the further position in lesson 10', () => {
   const others = { last: '08-acks', language: 'de', finished: ['01-log'] }
   expect(open({ ...others, steps: { '03-groups': 4, '08-acks': 4, '10-raft': 7 } })).toEqual({
     ...others,
-    format: 2,
     steps: { '03-groups': 4, '08-acks': 4, '10-raft': 7 },
   })
 })

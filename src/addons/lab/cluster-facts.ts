@@ -2,6 +2,9 @@
 // checks, narration and the page all use these functions.
 import type { Message, RecordRow, View } from './tables.ts'
 
+/** The network ID of the producer that the learner writes with. */
+export const PRODUCER = 101
+
 /** Once the user has dropped a produce response, the page shows retries and sequence numbers. */
 export function hasLostResponse(view: View): boolean {
   return [...view.lost.values()].some(isProduceResponse)

@@ -16,6 +16,7 @@ import { Application, SESSION_TIMEOUT_MS } from './application.ts'
 import { type ClientProcess, startClient } from '../../simulation/clients/client-process.ts'
 import { Cluster, controllerPort } from '../../simulation/cluster.ts'
 import { LabConsumer } from '../../simulation/clients/consumer-client.ts'
+import { PRODUCER } from './cluster-facts.ts'
 import { DiskObserver } from './disk/disk-observer.ts'
 import { filesOf, isSegment, lookUp } from './disk/segments.ts'
 import { tearLastWrites } from './disk/torn-write.ts'
@@ -33,7 +34,6 @@ import { TransactionClient } from './transaction-client.ts'
 import { ProcessingTracker } from './processing-tracker.ts'
 
 export const NODES = [1, 2, 3]
-const PRODUCER = 101
 const STEADY_PRODUCER = 102
 const TRANSACTIONS = 150
 const CONSUMERS = 201

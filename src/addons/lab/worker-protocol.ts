@@ -7,7 +7,7 @@ import type { NewRow } from './tables.ts'
 export type WorkerCommand =
   /**
    * The first command. It starts a run, replays the actions, performs the given lesson steps, and
-   * continues to `until`.
+   * continues to `until`, but not beyond the event `lastEvent`.
    */
   | {
       readonly kind: 'open'
@@ -15,6 +15,7 @@ export type WorkerCommand =
       readonly acts: readonly RecordedAction[]
       readonly steps: readonly Step[]
       readonly until: number
+      readonly lastEvent: number | undefined
     }
   /** Executes all events up to this virtual time. */
   | { readonly kind: 'play'; readonly to: number }

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { exchangeFile, readFile } from '../../../storage/fs/whole-file.ts'
-import { NO_BOOKMARKS, readBookmarks } from '../../addons/lab/bookmarks.ts'
+import { mergeLogs, type ProgressLog, readLog, writeLog } from '../../addons/lab/bookmarks.ts'
 import { endResponse, readBody } from '../../net/http-messages.ts'
 import type { CommandContext } from '../shared/context.ts'
 
@@ -24,12 +24,12 @@ export function bookmarksFile({ environment }: CommandContext): string | undefin
 }
 
 /**
- * Handles GET and PUT of the progress. The page also keeps a copy in browser storage, which it uses
- * if the GET fails or returns no progress.
+ * Handles GET and PUT of the progress. A PUT is merged into the file, because a tab does not know
+ * what other browsers have saved since it opened.
  */
 export function serveBookmarks(
   { fs }: CommandContext,
-  file: string,
+  { file, lessonNames }: { readonly file: string; readonly lessonNames: readonly string[] },
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
@@ -41,12 +41,13 @@ export function serveBookmarks(
       response.writeHead(507).end()
     }
   }
+  const saved = (): ProgressLog => readLog(readFile(fs, file)?.toString() ?? '', lessonNames) ?? []
   if (!THIS_MACHINE.test(request.headers.host ?? '')) return void response.writeHead(403).end()
   if (request.method !== 'PUT') {
     return onDisk(() => {
-      const kept = readBookmarks(readFile(fs, file)?.toString() ?? '') ?? NO_BOOKMARKS
+      const kept = writeLog(saved())
       response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' })
-      response.end(JSON.stringify(kept))
+      response.end(kept)
     })
   }
   const save = (body: Buffer | undefined): void => {
@@ -54,11 +55,11 @@ export function serveBookmarks(
       response.writeHead(413, { 'content-length': 0 }).flushHeaders()
       return endResponse(response, '')
     }
-    const bookmarks = readBookmarks(body.toString())
-    if (bookmarks === undefined) return void response.writeHead(400).end()
+    const received = readLog(body.toString(), lessonNames)
+    if (received === undefined) return void response.writeHead(400).end()
     onDisk(() => {
       createDirectory(fs, path.dirname(file))
-      exchangeFile(fs, file, JSON.stringify(bookmarks))
+      exchangeFile(fs, file, writeLog(mergeLogs(saved(), received)))
       response.writeHead(204).end()
     })
   }

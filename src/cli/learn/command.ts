@@ -74,10 +74,11 @@ export async function learn(context: CommandContext, words: readonly string[]): 
     return { name, text: withProgramName(text, context.program) }
   })
   const served = { ...library, files, keepsBookmarks: bookmarks !== undefined }
+  const lessonNames = readLibrary(library).lessons.map(({ name }) => name)
   const server = httpServer(context, (request, response) => {
     const file = (request.url ?? '/').replace(/^\/|\?.*$/g, '') || 'index.html'
     if (file === 'bookmarks.json' && bookmarks !== undefined) {
-      return serveBookmarks(context, bookmarks, request, response)
+      return serveBookmarks(context, { file: bookmarks, lessonNames }, request, response)
     }
     const type = ownValue(TYPES, file)
     const content = type === undefined ? undefined : contentOf(context, file, served)

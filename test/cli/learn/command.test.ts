@@ -3,6 +3,7 @@ import { expect, test, vi } from 'vitest'
 import { parseArguments } from '../../../src/cli/shared/arguments.ts'
 import { builtFiles } from '../../../src/cli/shared/built-files.ts'
 import { readText } from '../../../src/cli/shared/context.ts'
+import { bookmarksOf, readLog } from '../../../src/addons/lab/bookmarks.ts'
 import { learn, learnDeclaration } from '../../../src/cli/learn/command.ts'
 import { fakeContext } from '../fake-context.ts'
 
@@ -82,9 +83,9 @@ const put = async (url, body) => (await fetch(url, { method: 'PUT', body })).sta
 
 test('keeps progress across ports and does not overwrite it with invalid input', async () => {
   const context = withBuiltLab({ environment: { HOME: '/home/ann' } })
-  const bookmarks = { format: 2, last: '01-log', steps: { '01-log': 2 }, finished: ['02'] }
+  const bookmarks = { format: 2, changes: [{ do: 'reach', name: '01-log', step: 2, at: 5 }] }
   await whileServing(context, async (url) => {
-    expect(await (await fetch(url)).json()).toEqual({ steps: {}, finished: [] })
+    expect(await (await fetch(url)).json()).toEqual({ format: 2, changes: [] })
     expect(await put(url, JSON.stringify(bookmarks))).toBe(204)
     expect(await put(url, 'null')).toBe(400)
     expect(await put(url, ' '.repeat(70_000))).toBe(413)
@@ -92,6 +93,17 @@ test('keeps progress across ports and does not overwrite it with invalid input',
   expect(context.fs.readdir('/home/ann/.local/state/samsa')).toEqual(['lab.json'])
   await whileServing(context, async (url) => {
     expect(await (await fetch(url)).json()).toEqual(bookmarks)
+  })
+})
+
+test('merges the progress of a tab into the file, also into that of 0.10.0', async () => {
+  const context = withBuiltLab({ environment: { XDG_STATE_HOME: '/state' } })
+  context.addFile('/state/samsa/lab.json', '{"steps":{"01-log":3},"finished":["02"]}')
+  const changes = [{ do: 'reach', name: '01-log', step: 1, at: 5 }]
+  await whileServing(context, async (url) => {
+    await put(url, JSON.stringify({ format: 2, changes }))
+    const saved = bookmarksOf(readLog(await (await fetch(url)).text(), [])!)
+    expect(saved).toEqual({ steps: { '01-log': 3 }, finished: ['02'] })
   })
 })
 

@@ -3,6 +3,7 @@ import { randomBelow, randomOf } from '../../../base/random.ts'
 import type { Action, RecordedAction, NodeAction } from '../../../src/addons/lab/acts.ts'
 import type { LabEvent, Setup } from '../../../src/addons/lab/events.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
+import type { View } from '../../../src/addons/lab/tables.ts'
 import { digestOf } from './digest.ts'
 
 const ACTS = 12
@@ -44,7 +45,7 @@ export async function playRandom(seed: number): Promise<RandomRun> {
   for (let i = 0; i < ACTS; i++) {
     time += randomBelow(random, MAX_PAUSE_MS)
     await passTo(time)
-    const act = anyAct(random, i, lab)
+    const act = anyAct(random, i, lab.view)
     const event = await lab.act(act)
     events.push(event)
     acts.push({ event: event.number, at: event.at, act })
@@ -54,10 +55,10 @@ export async function playRandom(seed: number): Promise<RandomRun> {
   return { setup, acts, until, digest: digestOf(events) }
 }
 
-function anyAct(random: ReturnType<typeof randomOf>, i: number, lab: Lab): Action {
+export function anyAct(random: ReturnType<typeof randomOf>, i: number, view: View): Action {
   const node = 1 + randomBelow(random, 3)
   const other = 1 + ((node + randomBelow(random, 2)) % 3)
-  const message = [...lab.view.messages.values()].at(-1)?.id ?? 1
+  const message = [...view.messages.values()].at(-1)?.id ?? 1
   const kind = randomBelow(random, 13)
   if (kind < 4) {
     const acks = (['all', '1', '0'] as const)[randomBelow(random, 3)]!
@@ -73,7 +74,7 @@ function anyAct(random: ReturnType<typeof randomOf>, i: number, lab: Lab): Actio
     return { do: 'set', topic: 'orders', name: 'min.insync.replicas', value }
   }
   if (kind > 10) {
-    const isThere = lab.view.partitions.has('counts-0')
+    const isThere = view.partitions.has('counts-0')
     if (!isThere) return { do: 'create', topic: 'counts', partitions: 1, replicas: 3 }
     return { do: 'stream', name: `stream-${i}`, from: 'orders', to: 'counts', makes: 'count' }
   }

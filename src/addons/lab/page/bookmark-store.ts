@@ -1,5 +1,15 @@
 // Saves the learner's progress in the browser, and also in a file if `samsa learn` serves the page.
-import { type Bookmarks, migrateBookmarks, NO_BOOKMARKS, readBookmarks } from '../bookmarks.ts'
+// Other tabs write to both, so saving merges instead of overwriting.
+import {
+  appendChanges,
+  type Bookmarks,
+  bookmarksOf,
+  type Change,
+  mergeLogs,
+  type ProgressLog,
+  readLog,
+  writeLog,
+} from '../bookmarks.ts'
 
 const KEY = 'samsa.lab'
 const BOOKMARKS_URL = 'bookmarks.json'
@@ -7,52 +17,65 @@ const BOOKMARKS_URL = 'bookmarks.json'
 type Home = 'file' | 'browser' | 'nowhere'
 
 export class BookmarkStore {
-  now: Bookmarks
-  readonly #storage: Home
-  /** Serializes the requests, so that the newest state is written last. */
+  now: Bookmarks = bookmarksOf([])
+  #log: ProgressLog = []
+  readonly #home: Home
+  readonly #lessonNames: readonly string[]
+  /** Serializes the requests, because browsers limit the total size of `keepalive` requests. */
   #lastRequest: Promise<unknown> = Promise.resolve()
 
-  private constructor(home: Home, now: Bookmarks) {
-    this.#storage = home
-    this.now = now
+  private constructor(home: Home, lessonNames: readonly string[]) {
+    this.#home = home
+    this.#lessonNames = lessonNames
   }
 
   static async open(home: Home, lessonNames: readonly string[]): Promise<BookmarkStore> {
-    if (home === 'nowhere') return new BookmarkStore(home, NO_BOOKMARKS)
-    const filed = home === 'file' ? await loadFromFile() : undefined
-    // The file stays empty if it is not writable, so fall back to the browser's copy.
-    const saved = filed?.last === undefined ? loadFromBrowser() : filed
-    return new BookmarkStore(home, migrateBookmarks(saved ?? NO_BOOKMARKS, lessonNames))
+    const store = new BookmarkStore(home, lessonNames)
+    if (home === 'file') store.#log = readLog(await loadFromFile(), lessonNames) ?? []
+    store.refresh()
+    return store
   }
 
-  change(what: Partial<Bookmarks>): void {
-    const before = JSON.stringify(this.now)
-    this.now = { ...this.now, ...what }
-    const body = JSON.stringify(this.now)
-    if (body === before || this.#storage === 'nowhere') return
+  /** Adds the progress that other tabs have saved in the browser. */
+  refresh(): void {
+    if (this.#home === 'nowhere') return
+    this.#use(mergeLogs(readLog(loadFromBrowser(), this.#lessonNames) ?? [], this.#log))
+  }
+
+  save(...changes: readonly Change[]): void {
+    this.refresh()
+    this.#use(appendChanges(this.#log, changes, Date.now()))
+    if (this.#home === 'nowhere') return
+    const body = writeLog(this.#log)
     try {
       localStorage.setItem(KEY, body)
     } catch {
       // If storage is unavailable, the progress lasts only until the page is closed.
     }
-    if (this.#storage !== 'file') return
+    if (this.#home !== 'file') return
     const send = (): Promise<Response> =>
       fetch(BOOKMARKS_URL, { method: 'PUT', body, keepalive: true })
-    // Errors are ignored, so that the lab keeps working after `samsa learn` has exited.
+    // Errors are ignored, so that the lab keeps working after `samsa learn` has exited. The next
+    // request has the whole log again.
     this.#lastRequest = this.#lastRequest.then(send).catch(() => undefined)
+  }
+
+  #use(log: ProgressLog): void {
+    this.#log = log
+    this.now = bookmarksOf(log)
   }
 }
 
-function loadFromFile(): Promise<Bookmarks | undefined> {
+function loadFromFile(): Promise<string> {
   return fetch(BOOKMARKS_URL)
-    .then(async (response) => readBookmarks(await response.text()))
-    .catch(() => undefined)
+    .then((response) => response.text())
+    .catch(() => '')
 }
 
-function loadFromBrowser(): Bookmarks | undefined {
+function loadFromBrowser(): string {
   try {
-    return readBookmarks(localStorage.getItem(KEY) ?? '')
+    return localStorage.getItem(KEY) ?? ''
   } catch {
-    return undefined
+    return ''
   }
 }

@@ -20,9 +20,13 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
     course.index === course.library.lessons.length - 1 && step === lesson.steps.length - 1
   const [isFolded, setIsFolded] = useState(false)
   const text = useRef<HTMLDivElement>(null)
+  const firstStep = useRef<Step | undefined>(shown)
   useLayoutEffect(() => {
     setIsFolded(false)
     text.current!.scrollTop = 0
+    if (shown === firstStep.current) return
+    firstStep.current = undefined
+    focusStep(text.current!)
   }, [shown])
   useLayoutEffect(() => {
     if (showsAnswer) text.current!.querySelector('.question')?.scrollIntoView({ block: 'nearest' })
@@ -43,7 +47,7 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
       <div class="step" ref={text}>
         <h1>{lesson.title}</h1>
         {step === 0 && <p class="about">{inline(lesson.about)}</p>}
-        <h2>{shown.title}</h2>
+        <h2 tabIndex={-1}>{shown.title}</h2>
         {shown.text.map((paragraph, i) => (
           <Paragraph key={i} text={paragraph} />
         ))}
@@ -77,6 +81,13 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
       </div>
     </section>
   )
+}
+
+/** Moves the focus to a new step, because the button that has opened it is now disabled or gone. */
+function focusStep(text: HTMLElement): void {
+  const focused = document.activeElement
+  const isInUse = focused !== document.body && !text.parentElement!.contains(focused)
+  if (!isInUse) text.querySelector('h2')!.focus({ preventScroll: true })
 }
 
 function StuckNotice({ course }: Pick<LessonProps, 'course'>) {
@@ -119,7 +130,7 @@ function StuckNotice({ course }: Pick<LessonProps, 'course'>) {
 }
 
 function StepDots({ course, lesson }: Pick<LessonProps, 'course' | 'lesson'>) {
-  const { step, reached } = course
+  const { step, reached, furthestStep } = course
   return (
     <ol class="dots" aria-label={t`Steps`}>
       {lesson.steps.map(({ title }, i) => (
@@ -130,7 +141,7 @@ function StepDots({ course, lesson }: Pick<LessonProps, 'course' | 'lesson'>) {
             title={title}
             aria-current={i === step ? 'step' : undefined}
             class={i < reached ? 'done' : ''}
-            disabled={i > reached}
+            disabled={i > furthestStep}
             onClick={() => course.go(i)}
           />
         </li>

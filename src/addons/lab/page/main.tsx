@@ -1,6 +1,7 @@
 // The entry point of the lab's page, which runs real brokers on virtual time in the browser.
 import { render } from 'preact'
 import '../../ui/theme.css'
+import { ignoreDoubleClicks } from '../../ui/double-click.ts'
 import { chosenTheme, showTheme } from '../../ui/theme.ts'
 import { t } from '../language.ts'
 import { indexOfLesson, type Library, type LibraryFile, readLibrary } from '../library.ts'
@@ -38,8 +39,12 @@ async function open(library: Library, root: HTMLElement): Promise<void> {
   render(<Page player={player} course={course} isEmbedded={urlOptions.form === 'embed'} />, root)
   listenToKeys(player, course)
   followScreenSize()
-  // Reload after Back or Forward, and when a shared link is pasted into the address bar.
-  addEventListener('popstate', () => location.reload())
+  ignoreDoubleClicks()
+  addEventListener('popstate', () => course.followHistory())
+  addEventListener('storage', () => {
+    bookmarks.refresh()
+    player.changed()
+  })
   player.start()
 }
 

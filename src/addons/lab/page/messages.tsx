@@ -3,11 +3,11 @@ import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { shortened } from '../../../../base/printable.ts'
 import { showsMessage, showsSummary } from '../concepts.ts'
+import { PRODUCER } from '../cluster-facts.ts'
 import { translated } from '../language.ts'
 import type { Message, View } from '../tables.ts'
 import { arc, centresIn, type Curve, line, pathOf, type Point, pointAt } from './geometry.ts'
 import { isMain } from './pace.ts'
-import { PRODUCER } from './writer.tsx'
 import { useConcepts } from './shown.tsx'
 
 const MAX_LABEL_LENGTH = 26

@@ -1,8 +1,7 @@
 // Reads and updates the page's URL. The query selects the lesson, language and layout. The hash
 // holds a shared run or the seed of a simulation.
-import { type SharedRun, decodeSharedRun, encodeSharedRun, hashOfSetup } from '../address.ts'
+import { type SharedRun, decodeSharedRun, encodeSharedRun } from '../address.ts'
 import type { SimulationSetup } from '../events.ts'
-import type { Player } from './player.ts'
 
 export interface UrlOptions {
   /** A lesson's name, or `none` for the sandbox. */
@@ -31,21 +30,31 @@ export function removeUrlOptions(...names: readonly ('lang' | '#')[]): void {
   const address = new URL(location.href)
   for (const name of names) address.searchParams.delete(name)
   if (names.includes('#')) address.hash = ''
-  if (address.href !== location.href) history.replaceState(null, '', address)
+  replaceUrl(address.href)
+}
+
+export function replaceUrl(address: string): void {
+  if (address !== location.href) history.replaceState(history.state, '', address)
 }
 
 /**
- * Makes the URL name the lesson, without a step or a shared run, so that a reload opens the saved
- * step. `isNewPage` adds an entry to the browser's history.
+ * Makes the URL name the lesson and its step, without a shared run. `isNewPage` adds an entry to
+ * the browser's history.
  */
-export function showLessonInUrl(name: string, isNewPage: boolean): void {
+export function showLessonInUrl(name: string, step: number, isNewPage: boolean): void {
   const address = new URL(location.href)
   address.searchParams.set('lesson', name || NO_LESSON)
-  address.searchParams.delete('step')
+  if (name === '') address.searchParams.delete('step')
+  else address.searchParams.set('step', String(step + 1))
   address.hash = ''
-  if (address.href === location.href) return
   if (isNewPage) history.pushState(null, '', address)
-  else history.replaceState(null, '', address)
+  else replaceUrl(address.href)
+}
+
+/** Returns an ID for the current entry of the browser's history. */
+export function historyEntry(): number {
+  if (typeof history.state !== 'number') history.replaceState(Math.random(), '')
+  return history.state as number
 }
 
 /** Returns the options of the `npm run sim` run that the URL requests, if any. */
@@ -75,12 +84,11 @@ export function sharedRunInUrl(): SharedRun | 'damaged' | undefined {
   return text === null ? undefined : (decodeSharedRun(text) ?? 'damaged')
 }
 
-/** Returns a link to the displayed moment, including all actions that led to it. */
-export function addressOf(player: Player, where: Omit<SharedRun, 'acts' | 'time'>): string {
-  const { time, run } = player
-  const acts = run.acts.filter(({ at }) => at <= time)
+export function addressOf(run: SharedRun, simulation: SimulationSetup | undefined): string {
   const address = new URL(location.href)
+  const options = Object.entries(simulation ?? {}).filter(([, value]) => value !== false)
+  const parts = [...options, ['run', encodeSharedRun(run)]]
   address.search = ''
-  address.hash = `run=${encodeSharedRun({ ...where, acts, time, setup: hashOfSetup(run.setup) })}`
+  address.hash = parts.map((part) => part.join('=')).join('&')
   return address.href
 }

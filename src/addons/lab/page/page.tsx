@@ -58,6 +58,7 @@ export function Page({ player, course, isEmbedded }: PageProps & { readonly isEm
     showsOpenChecks,
     isDemonstrating,
     course.hasPaused,
+    course.furthestStep,
     JSON.stringify(course.nearMiss),
     course.obstacle,
   ].join()

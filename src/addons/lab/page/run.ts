@@ -1,5 +1,6 @@
 // The page's side of one run: its recording, and the worker that executes it.
 import type { Action, RecordedAction } from '../acts.ts'
+import type { Branch, Replay } from '../address.ts'
 import { EVERYTHING } from '../concepts.ts'
 import type { LabEvent, Setup } from '../events.ts'
 import { t } from '../language.ts'
@@ -11,29 +12,21 @@ import { TableStore } from '../tables.ts'
 
 export type Content = { readonly version: number; readonly body: unknown } | undefined
 
-export interface RunOptions {
+export interface RunOptions extends Partial<Replay> {
   readonly name: string
   readonly setup: Setup
-  /** The actions to replay first, up to the time `until`. */
-  readonly acts?: readonly RecordedAction[]
+  /** The time up to which the run is replayed first. */
   readonly until?: number
-  /** The lesson steps to perform after those actions. */
+  /** The lesson steps to perform after the replayed actions. */
   readonly steps?: readonly Step[]
   /** The initial state of the run, if it was precomputed. */
   readonly first?: LabEvent | undefined
-  /** The run that this run branches from at `until`. */
-  readonly parent?: Run
 }
 
 export class Run {
   readonly name: string
   readonly setup: Setup
-  readonly parent: Run | undefined
-  /**
-   * The time up to which the run is replayed first. If the run has a parent, it branched at this
-   * time.
-   */
-  readonly forkedAt: number
+  readonly branch: Branch | undefined
   /** Whether actions or steps must be replayed before the run is shown. */
   readonly hasPast: boolean
   readonly recording = new Recording()
@@ -57,18 +50,19 @@ export class Run {
   readonly #tableStore = new TableStore()
   readonly #pendingDecodes = new Map<number, (content: Content) => void>()
   readonly #replayedActions: readonly RecordedAction[]
+  readonly #replayedUntil: number
 
   /** `spare` is an idle worker to reuse. */
   constructor(options: RunOptions, spare: Worker | undefined, onChange: () => void) {
-    const { name, setup, acts = [], until = 0, steps = [], first, parent } = options
+    const { name, setup, acts = [], until = 0, steps = [], first, lastEvent } = options
     this.name = name
     this.setup = setup
-    this.parent = parent
-    this.forkedAt = until
+    this.branch = options.branch
+    this.#replayedUntil = until
     this.hasPast = until > 0 || steps.length > 0
     this.#replayedActions = acts
     this.#onChange = onChange
-    this.#send({ kind: 'open', setup, acts, steps, until })
+    this.#send({ kind: 'open', setup, acts, steps, until, lastEvent })
     if (first === undefined) this.#start(spare)
     else {
       this.#add([first], 0)
@@ -85,12 +79,21 @@ export class Run {
 
   /** The actions performed since this run branched. */
   get ownActs(): readonly RecordedAction[] {
-    return this.recording.acts.slice(this.#replayedActions.length)
+    return this.recording.acts.slice(this.branch?.inheritedActs ?? 0)
+  }
+
+  /** Returns what another page needs to show this run as it is displayed at `time`. */
+  replayAt(time: number): Replay {
+    const { name, branch, acts } = this
+    if (this.isReplaying) return { name, branch, acts: acts.filter(({ at }) => at <= time) }
+    const lastEvent = this.recording.lastShown
+    return { name, branch, acts: acts.filter(({ event }) => event <= lastEvent), lastEvent }
   }
 
   /** The replay progress from 0 to 1, or undefined when replaying lesson steps. */
   get progress(): number | undefined {
-    return this.forkedAt === 0 ? undefined : Math.min(1, this.recording.end / this.forkedAt)
+    const until = this.#replayedUntil
+    return until === 0 ? undefined : Math.min(1, this.recording.end / until)
   }
 
   play(to: number): void {

@@ -95,14 +95,14 @@ export function Stage(props: StageProps) {
 
 /** Shows the name of a run and the action at which it branched. */
 function RunHeader({ player, run }: { readonly player: Player; readonly run: Run }) {
-  const { parent, forkedAt, ownActs } = run
+  const { branch, ownActs } = run
   const [first] = ownActs
-  const since = t`branched at ${(forkedAt / 1000).toFixed(2)} s`
+  const since = t`branched at ${((branch?.at ?? 0) / 1000).toFixed(2)} s`
   const what = first === undefined ? since : `${since}: ${describeAction(first.act, run.concepts)}`
   return (
     <header class="run-head">
       <b class="run-name">{run.name}</b>
-      <span>{parent === undefined ? t`original run` : what}</span>
+      <span>{branch === undefined ? t`original run` : what}</span>
       <button
         type="button"
         class="button plain"

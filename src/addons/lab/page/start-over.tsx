@@ -12,7 +12,7 @@ export function StartOver({ course }: { readonly course: Course }) {
             {t`Restart this step`}
           </MenuItem>
           {course.step > 0 && (
-            <MenuItem name="lesson again" does={() => course.startAt(0)}>
+            <MenuItem name="lesson again" does={() => course.restartLesson()}>
               {t`Restart the lesson`}
             </MenuItem>
           )}

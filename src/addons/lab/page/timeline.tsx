@@ -102,6 +102,7 @@ function Buttons({ player, change, showsTime }: PartProps & { readonly showsTime
         type="button"
         class="button icon"
         data-act="back"
+        data-repeats
         hidden={!showsTime}
         aria-label={t`Back`}
         title={t`Go back to the previous event (←)`}
@@ -113,6 +114,7 @@ function Buttons({ player, change, showsTime }: PartProps & { readonly showsTime
         type="button"
         class="button main"
         data-act="play"
+        data-repeats
         data-playing={isPlaying}
         title={t`Space`}
         onClick={() => player.toggle()}
@@ -123,6 +125,7 @@ function Buttons({ player, change, showsTime }: PartProps & { readonly showsTime
         type="button"
         class="button"
         data-act="step"
+        data-repeats
         hidden={!showsTime}
         onClick={() => player.step()}
         title={t`Advance to the next event (→)`}
@@ -134,6 +137,7 @@ function Buttons({ player, change, showsTime }: PartProps & { readonly showsTime
           type="button"
           class="button plain icon"
           data-act="slower"
+          data-repeats
           aria-label={t`Slower`}
           disabled={speed === 0}
           onClick={() => change({ speed: speed - 1 })}
@@ -145,6 +149,7 @@ function Buttons({ player, change, showsTime }: PartProps & { readonly showsTime
           type="button"
           class="button plain icon"
           data-act="faster"
+          data-repeats
           aria-label={t`Faster`}
           disabled={speed === SPEEDS.length - 1}
           onClick={() => change({ speed: speed + 1 })}
@@ -193,9 +198,9 @@ function Runs({ player }: { readonly player: Player }) {
           class={`button icon ${one === other ? 'beside' : ''}`}
           aria-pressed={one === run}
           title={
-            one.parent === undefined
+            one.branch === undefined
               ? t`The first run`
-              : t`Branched from run ${one.parent.name} at ${(one.forkedAt / 1000).toFixed(2)} s`
+              : t`Branched from run ${one.branch.from} at ${(one.branch.at / 1000).toFixed(2)} s`
           }
           onClick={() => player.choose(one)}
         >
@@ -225,7 +230,7 @@ interface MarksProps {
 
 /** Marks actions and failures above the slider. */
 function Marks({ run, end, isAlone }: MarksProps) {
-  const { moments, parent, forkedAt } = run
+  const { moments, branch } = run
   // Memoize the marks, because `end` changes constantly and they do not depend on it.
   const marks = useMemo(() => {
     const important = moments.filter(({ tone }) => tone === 'act' || tone === 'bad')
@@ -237,7 +242,7 @@ function Marks({ run, end, isAlone }: MarksProps) {
     <div class="marks" aria-hidden="true" style={{ '--end': end }}>
       {!isAlone && <b>{run.name}</b>}
       {marks}
-      {parent !== undefined && <i class="fork" style={{ '--at': forkedAt }} />}
+      {branch !== undefined && <i class="fork" style={{ '--at': branch.at }} />}
     </div>
   )
 }

@@ -6,6 +6,7 @@ import { t } from '../language.ts'
 import { Choice } from './choice.tsx'
 import type { Course } from './course.ts'
 import { toggleFullScreen } from './full-screen.ts'
+import { replaceUrl } from './page-address.ts'
 import { MenuItem, Popover } from './popover.tsx'
 import { inLanguage } from './page-language.ts'
 
@@ -147,9 +148,11 @@ const LOCAL_HOSTS = ['localhost', '127.0.0.1', '[::1]']
 
 function Share({ course }: Pick<BarProps, 'course'>) {
   const [shared, setShared] = useState<string>()
-  const share = (): void => {
+  const share = ({ currentTarget }: { readonly currentTarget: HTMLElement }): void => {
     const { address } = course
-    history.replaceState(null, '', address)
+    replaceUrl(address)
+    // Safari does not focus a clicked button, so it would never lose the focus.
+    currentTarget.focus()
     setShared(t`Copy the link from the address bar`)
     // The clipboard is unavailable without HTTPS, and the user may deny access to it.
     navigator.clipboard?.writeText(address).then(
@@ -166,11 +169,13 @@ function Share({ course }: Pick<BarProps, 'course'>) {
         onClick={share}
         onBlur={() => setShared(undefined)}
       >
-        {shared ?? t`Share this moment`}
+        {t`Share this moment`}
       </button>
-      {shared !== undefined && LOCAL_HOSTS.includes(location.hostname) && (
+      {shared !== undefined && (
         <span class="panel end" role="status">
-          {t`The link points to this computer. To open it, the recipient must run “samsa learn”.`}
+          <b>{shared}</b>
+          {LOCAL_HOSTS.includes(location.hostname) &&
+            t`The link points to this computer. To open it, the recipient must run “samsa learn”.`}
         </span>
       )}
     </span>

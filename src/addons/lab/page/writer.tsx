@@ -3,6 +3,7 @@ import { createContext } from 'preact'
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { shortened } from '../../../../base/printable.ts'
 import type { Action } from '../acts.ts'
+import { PRODUCER } from '../cluster-facts.ts'
 import { retriesOf, writeStatusOf } from '../comparison.ts'
 import { t, translated } from '../language.ts'
 import { suggestedValue } from '../near-miss.ts'
@@ -13,7 +14,6 @@ import { StepInstructions } from './consumer-form.tsx'
 import { topicsOf } from './topics.ts'
 import { Shown, useConcepts } from './shown.tsx'
 
-export const PRODUCER = 101
 const MAX_WRITES = 5
 const MAX_TEXT_LENGTH = 24
 const EXAMPLES = ['coffee', 'tea', 'cake', 'juice', 'soup', 'bread', 'apple', 'rice']
@@ -74,7 +74,14 @@ export function Writer({ view, act }: WriterProps) {
           disabled={draft.deletes && draft.key.trim() !== ''}
           onInput={({ currentTarget }) => change({ value: currentTarget.value })}
         />
-        <button type="submit" class="button main" data-act="write" disabled={topics.length === 0}>
+        <button
+          type="submit"
+          class="button main"
+          data-act="write"
+          data-repeats
+          disabled={topics.length === 0}
+          onClick={skipSecondClick}
+        >
           {t`Write`}
         </button>
       </div>
@@ -93,6 +100,11 @@ export function Writer({ view, act }: WriterProps) {
       <Writes view={view} />
     </form>
   )
+}
+
+/** A double click writes once. A longer series of clicks means that the user wants many records. */
+function skipSecondClick(event: MouseEvent): void {
+  if (event.detail === 2) event.preventDefault()
 }
 
 /**

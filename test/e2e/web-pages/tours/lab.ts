@@ -1,17 +1,27 @@
 // The tour of the lab, as `samsa learn` serves it: lessons, the sandbox, the menus and the handout.
 import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
 import type { Page } from 'playwright-core'
+import { poll } from '../../../support/until.ts'
 import type { Visitor } from '../visitor.ts'
-import { audit, auditFully, auditStyles, shows, switchThemes } from './audit.ts'
+import { audit, auditFully, auditStyles, shows, switchThemes, WAIT_MS, WIDE } from './audit.ts'
+import { doubleClick } from './forms.ts'
+import { expectOffsetsOfCluster, share } from './lab-cluster.ts'
 import type { Setting } from './tour.ts'
+
+const SIDEWAYS_PHONE = { width: 720, height: 360 }
+const SOURCE = 'src/addons/lab/page'
+/** The actions of all forms, in the order in which `useSandbox` submits them. */
+const FORMS = ['write', 'consume', 'create', 'set', 'grow', 'seek', 'tune', 'stream', 'find']
 
 export async function labTour({ start, visit }: Setting): Promise<void> {
   const run = await start('learn', '--no-open', '--port=0')
   const visitor = await visit(await run.printed(/lab +(http\S+)\s/))
   const { page } = visitor
   await page.getByRole('heading', { name: 'Samsa lab' }).waitFor()
-  await auditStyles(page, 'src/addons/lab/page', 'src/addons/ui')
+  await auditStyles(page, SOURCE, 'src/addons/ui')
   await followLesson(visitor)
+  await pressShortcuts(visitor)
   await useSandbox(visitor)
   await useMenus(visitor)
   await useLanguages(visitor)
@@ -29,52 +39,113 @@ async function followLesson(visitor: Visitor): Promise<void> {
   await page.fill('[name="value"]', 'coffee')
   await visitor.button('Write')
   await page.locator('.cell.committed').getByText('coffee').first().waitFor()
-  await visitor.button('Next step')
-  await page.locator('.lesson[data-step="1"][data-done="false"]').waitFor()
+  await doubleClick(page.getByRole('button', { name: 'Next step' }))
+  await page.locator('.lesson[data-step="1"][data-done="false"] h2:focus').waitFor()
   await speedUp(page)
   await visitor.button('Show me')
   await page.locator('.lesson[data-step="1"][data-done="true"]').waitFor()
   await pause(page)
   await auditFully(page)
+  await page.setViewportSize(SIDEWAYS_PHONE)
+  await audit(page)
+  const { height } = (await page.locator('.step').boundingBox())!
+  assert.ok(height > 100, `The step's text is only ${height} px high`)
+  await page.setViewportSize(WIDE)
 
   await page.selectOption('[name="lesson"]', { index: 2 })
   await page.getByRole('heading', { name: 'Consumer groups' }).waitFor()
-  assert.equal(new URL(page.url()).search, '?lesson=03-groups')
+  assert.equal(new URL(page.url()).search, '?lesson=03-groups&step=1')
   await page.goBack()
-  await page.locator('.lesson[data-step="2"]').waitFor()
+  await page.locator('.lesson[data-step="1"][data-done="true"]').waitFor()
   assert.equal(await page.inputValue('[name="lesson"]'), '0')
   await page.goForward()
   await page.getByRole('heading', { name: 'Consumer groups' }).waitFor()
   await ready(page)
 }
 
+/** Presses each key that docs/guides/learning.md names. */
+async function pressShortcuts(visitor: Visitor): Promise<void> {
+  const { page } = visitor
+  const press = async (key: string, result: string) => {
+    await page.keyboard.press(key)
+    await page.locator(result).waitFor()
+  }
+  await visitor.open('/?lesson=07&step=2')
+  await ready(page)
+  await press('n', '.lesson[data-done="true"]')
+  await page.locator('[data-playing="false"]').waitFor()
+  await press('n', '.lesson[data-step="2"]')
+  await press('p', '.lesson[data-step="1"]')
+  await press('f', ':root:fullscreen')
+  await press('PageUp', '.lesson[data-step="0"]')
+  await press('PageDown', '.lesson[data-step="1"]')
+  await press('f', ':root:not(:fullscreen)')
+  await press('Space', '[data-playing="false"]')
+
+  const time = async () => Number(await page.inputValue('.track input'))
+  for (const [key, direction] of [
+    ['ArrowLeft', -1],
+    ['ArrowRight', 1],
+  ] as const) {
+    const before = await time()
+    await page.keyboard.press(key)
+    assert.equal(
+      Math.sign((await poll(WAIT_MS, time, (now) => now !== before)) - before),
+      direction,
+    )
+  }
+  await press('Space', '[data-playing="true"]')
+}
+
 async function useSandbox(visitor: Visitor): Promise<void> {
   const { page } = visitor
+  const submit = async (act: string, panel?: string, fields: Record<string, string> = {}) => {
+    if (panel !== undefined) await page.click(`[data-open="${panel}"]`)
+    for (const [name, text] of Object.entries(fields)) await page.fill(`[name="${name}"]`, text)
+    await doubleClick(page.locator(`[data-act="${act}"]`))
+  }
   await visitor.open('/?lesson=none')
   await ready(page)
   await speedUp(page)
-  await page.fill('[name="value"]', 'cocoa')
-  await visitor.button('Write')
+  await submit('write', undefined, { value: 'cocoa' })
   await page.locator('.cell.committed').getByText('cocoa').first().waitFor()
-  await page.click('[data-open="consumer"]')
-  await visitor.button('Add')
-  await page.locator('[data-act="leave consumer-1"]').waitFor()
-  await page.click('[data-open="new topic"]')
-  await page.fill('[name="topic-name"]', 'drinks')
-  await visitor.button('Create')
+  await submit('consume', 'consumer', { group: 'shop' })
+  await page.locator('.cell.next .sign.committed').waitFor()
+  await page.fill('[name="value"]', 'milk')
+  await page.keyboard.press('Enter')
+  await page.locator('.client .seen').getByText('milk').waitFor()
+  await page.locator('.cell.next .sign.committed').waitFor()
+  await pause(page)
+  await expectOffsetsOfCluster(page)
+  await page.locator('.cell button.value', { hasText: 'milk' }).first().click()
+  await shows(page.locator('.side'), /offset 1\b.* \d{4}-\d\d-\d\d [\d:.]+ UTC/i)
+  await auditFully(page)
+  await page.click('.side [data-act="close"]')
+
+  await page.click('[data-act="play"]')
+  await submit('create', 'new topic', { 'topic-name': 'drinks' })
   await page.locator('[data-log*="/drinks-0"]').first().waitFor()
-  await page.click('[data-act="kill 3"]')
+  await submit('set', 'settings drinks', { 'setting-value': '2' })
+  await submit('grow', 'settings drinks', { partitions: '2' })
+  await page.locator('[data-log*="/drinks-1"]').first().waitFor()
+  await pause(page)
+  await submit('seek', 'seek consumer-1', { 'seek-to': 'latest' })
+  await submit('tune', 'group shop')
+  await submit('stream', 'stream')
+  await submit('kill 3')
   await page.click('[data-act="start 3"]')
   await page.locator('[data-act="kill 3"]').waitFor()
-
-  await pause(page)
-  await page.locator('.cell button.value', { hasText: 'cocoa' }).first().click()
-  await page.getByText(/^\d{4}-\d\d-\d\d [\d:.]+ UTC$/).waitFor()
-  await auditFully(page)
   await page.click('[data-act="disk 1"]')
-  await page.locator('[data-act="find"]').waitFor()
+  await submit('find', undefined, { offset: '0' })
   await audit(page)
-  await page.keyboard.press('Escape')
+
+  const readActs = async () => (await share(page)).acts.map(({ act }) => act.do)
+  const acts = await poll(WAIT_MS, readActs, (done) => done.includes('find'))
+  assert.deepEqual(acts, FORMS.toSpliced(2, 0, 'write').toSpliced(-1, 0, 'kill', 'start'))
+  const sources = readdirSync(SOURCE, { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.tsx'))
+    .map((name) => readFileSync(`${SOURCE}/${name}`, 'utf8'))
+  assert.equal(sources.join().match(/<form\b/g)!.length, FORMS.length, 'Add the new form to FORMS')
 }
 
 async function useMenus(visitor: Visitor): Promise<void> {
@@ -92,12 +163,13 @@ async function useMenus(visitor: Visitor): Promise<void> {
     .locator('.now')
     .filter({ hasNotText: new RegExp(`^${before}$`) })
     .waitFor()
-  await visitor.button('Glossary')
-  await shows(page.locator('.glossary'), /high watermark/i)
-  await page.keyboard.press('Escape')
+  const glossary = page.getByRole('button', { name: 'Glossary' })
+  const place = await glossary.boundingBox()
   await visitor.button('Share this moment')
-  assert.notEqual(new URL(page.url()).hash, '')
   await shows(page.locator('.share [role="status"]'), /samsa learn/)
+  assert.deepEqual(await glossary.boundingBox(), place)
+  await glossary.click()
+  await shows(page.locator('.glossary'), /high watermark/i)
 }
 
 /** The menu, the saved choice and the address each outrank the browser's language. */
