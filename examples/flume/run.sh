@@ -16,7 +16,7 @@ stop_if_missing
 
 topic=my-replicated-topic-SibinTest
 HDFS_PORT=$(port HDFS_PORT 9000) HDFS_PAGE_PORT=$(port HDFS_PAGE_PORT 9870)
-export HDFS_PORT HDFS_PAGE_PORT HDFS_DIR=$work/hdfs
+export HDFS_PORT HDFS_PAGE_PORT HDFS_DIR=$work/hdfs CHANNEL_DIR=$work/channel
 progress() { [ -n "$verify" ] || echo "$1"; }
 
 kill_on_exit
@@ -79,8 +79,13 @@ wait_for 'another leader' 60 has_other_leader
 send 21 30
 node "$here/verify.js" leader | tee "$work/leader"
 
+# While the NameNode is stopped, the sink hangs, and the messages that Flume has committed are only in its channel.
+kill -STOP "$(pid_of namenode)"
+send 31 35
+node "$here/verify.js" channel | tee "$work/channel.txt"
 kill_now flume
-send 31 40
+kill -CONT "$(pid_of namenode)"
+send 36 40
 start_flume
 node "$here/verify.js" restart | tee "$work/restart"
-total 8 "$work/files" "$work/leader" "$work/restart"
+total 9 "$work/files" "$work/leader" "$work/channel.txt" "$work/restart"

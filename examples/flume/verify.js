@@ -1,5 +1,5 @@
 // Compares the files in HDFS with the messages that run.sh has sent so far.
-//   verify.js files | leader | restart
+//   verify.js files | leader | channel | restart
 import kafkajs from 'kafkajs'
 import { check, summary } from '../lib/checks.js'
 import { closedFiles, linesOf } from './hdfs.js'
@@ -33,9 +33,11 @@ if (step === 'files') {
   // Flume delivers at least once, so messages are duplicated if the broker failure interrupts an offset commit.
   await check('no message is missing under the new leader', async () => [...new Set(await lines())], messages(1, 30))
   await check("Flume's group has committed all messages", committed, 30)
+} else if (step === 'channel') {
+  await check("Flume's group has committed messages that HDFS does not have", committed, 35)
 } else {
   const since = (found) => found.slice(found.indexOf('message 31'))
-  await check('messages sent while Flume was down are stored', async () => since(await lines()), messages(31, 40))
+  await check('the messages in the channel, and those sent while Flume was down, are stored', async () => since(await lines()), messages(31, 40))
   const firsts = async () => (await lines()).filter((line) => line === 'message 1').length
   await check('Flume did not restart from the beginning', firsts, 1)
 }
