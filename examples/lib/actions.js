@@ -4,20 +4,52 @@ const POLL_MS = 250
 const TIMEOUT_MS = 60_000
 
 /**
- * Calls `act(fields, trail)` when the form is submitted. The form needs an <ol class="trail">, in
- * which `trail` shows the steps, and the error if `act` rejects.
+ * Calls `act(fields, trail, id)` when the form is submitted. The form needs an <ol class="trail">,
+ * in which `trail` shows the steps, and the error if `act` rejects.
+ *
+ * `id` identifies the action for the server. After a lost response, nobody knows whether the action
+ * has happened. If the user then submits the same fields again, they get the same ID, so that the
+ * server can recognize the retry. The first step in the trail marks the outcome as known.
  */
 export function onSubmit(form, act) {
+  /** The ID of each action whose outcome is unknown, by its fields. */
+  const openIds = new Map()
+  let latest
+
   form.addEventListener('submit', async (event) => {
     event.preventDefault()
-    const trail = startTrail(form.querySelector('.trail'))
+    const fields = Object.fromEntries([...new FormData(form, event.submitter)].map(trimmed))
+    const key = JSON.stringify(fields)
+    if (latest?.key === key && latest.trail.isWorking()) return
+    const isRetry = openIds.has(key)
+    const id = openIds.get(key) ?? crypto.randomUUID()
+    const closeId = () => openIds.get(key) === id && openIds.delete(key)
+    const trail = startTrail(form.querySelector('.trail'), closeId)
+    openIds.set(key, id)
+    latest = { key, trail }
     try {
-      await act(Object.fromEntries([...new FormData(form, event.submitter)].map(trimmed)), trail)
+      await act(fields, trail, id)
+      closeId()
     } catch (error) {
+      // The rejection of a retry, as by a rate limit, says nothing about the earlier attempt.
+      if (error.status < 500 && !isRetry && !trail.hasWaited()) closeId()
       trail.fail(error)
     }
     trail.end()
   })
+}
+
+/**
+ * Makes a double click on any button of the page act once. The response often arrives before the
+ * second click, which would then start a new action.
+ */
+export function ignoreDoubleClicks() {
+  const ignoreRepeat = (event) => {
+    if (event.detail < 2 || !event.target.closest('button')) return
+    event.preventDefault()
+    event.stopPropagation()
+  }
+  addEventListener('click', ignoreRepeat, { capture: true })
 }
 
 function trimmed([name, text]) {
@@ -25,11 +57,12 @@ function trimmed([name, text]) {
 }
 
 /** Replaces the list, so that an earlier action that is still waiting cannot add to it. */
-export function startTrail(previous) {
+function startTrail(previous, onStep) {
   const list = previous.cloneNode()
   list.ariaBusy = 'true'
   list.dataset.waiting = 'Waiting for the response'
   previous.replaceWith(list)
+  let deadline
 
   function add(className, ...content) {
     const item = Object.assign(document.createElement('li'), { className })
@@ -38,8 +71,12 @@ export function startTrail(previous) {
   }
 
   return {
+    /** An action that waits without a limit, as for an alarm, has done its work. */
+    isWorking: () => list.ariaBusy === 'true' && deadline !== Infinity,
+    hasWaited: () => deadline !== undefined,
     /** Adds a step. `tone` is 'bad' if the record was rejected there. */
     passed(topic, text, tone = '') {
+      onStep()
       add(tone, Object.assign(document.createElement('code'), { textContent: topic }), ` ${text}`)
     },
     fail({ message }) {
@@ -52,7 +89,7 @@ export function startTrail(previous) {
     /** Calls `read` until its result is truthy, and returns that result. */
     async waitFor(what, read, timeoutMs = TIMEOUT_MS) {
       list.dataset.waiting = `Waiting for ${what}`
-      const deadline = Date.now() + timeoutMs
+      deadline = Date.now() + timeoutMs
       while (list.isConnected && Date.now() < deadline) {
         const result = await read()
         if (result) return result
@@ -66,8 +103,14 @@ export function startTrail(previous) {
 /** Returns the JSON of the response. Rejects with the API's message, and its `status`. */
 export async function request(method, url, fields, headers) {
   const body = fields && { body: JSON.stringify(fields) }
-  const response = await fetch(url, { method, headers, ...body })
-  const text = await response.text()
+  let response, text
+  try {
+    response = await fetch(url, { method, headers, ...body, signal: AbortSignal.timeout(TIMEOUT_MS) })
+    text = await response.text()
+  } catch (cause) {
+    const advice = method === 'GET' ? 'Is it still running?' : 'The outcome is unknown. It is safe to try again.'
+    throw new Error(`The example did not respond. ${advice}`, { cause })
+  }
   const result = response.headers.get('content-type')?.includes('json') ? JSON.parse(text) : {}
   if (response.ok) return result
   throw Object.assign(new Error(result.error ?? text), { status: response.status, result })

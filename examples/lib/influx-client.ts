@@ -66,7 +66,10 @@ export function isAboutPoints({ message }: Error): boolean {
   return /partial write|unable to parse/.test(message)
 }
 
-/** Escapes a tag's value for the line protocol, which has no way to write a line break. */
+/**
+ * Escapes a tag's value for the line protocol, which has no way to write a line break, or a
+ * backslash before a separator.
+ */
 export function tag(text: string): string {
-  return text.replaceAll(/[,= \\]/g, '\\$&').replaceAll(/[\r\n]/g, '?')
+  return text.replaceAll(/[\r\n]|\\(?=[,= ]|$)/g, '?').replaceAll(/[,= ]/g, '\\$&')
 }

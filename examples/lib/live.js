@@ -1,4 +1,5 @@
 // The browser's side of web.ts. It receives the application's state, and runs the page's header.
+import { ignoreDoubleClicks } from './actions.js'
 
 /** Calls `render` with each new state, unless the user has paused the page. */
 export function onState(render) {
@@ -6,6 +7,7 @@ export function onState(render) {
   const pause = document.querySelector('#pause')
   const show = (text) => (status.textContent = status.dataset.state = text)
   let events
+  ignoreDoubleClicks()
 
   function connect() {
     events = new EventSource('/events')

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import type { WebRequest, WebResponse } from '../../lib/web.ts'
-import type { Track } from './events.ts'
+import type { Events, Track } from './events.ts'
 
 export const ARTICLES = new Map([
   ['topics', 'A topic is a named log. Reading a record does not remove it.'],
@@ -10,10 +10,26 @@ export const ARTICLES = new Map([
   ['groups', 'The members of a group share the partitions. Each group receives every record.'],
 ])
 const MAX_TEXT_LENGTH = 200
+const MAX_REMEMBERED_COMMENTS = 1000
 const LAYOUT = readFileSync(new URL('../public/index.html', import.meta.url), 'utf8')
 
 /** Returns the site's request handler. `warn` is called for each event that is lost. */
 export function createSite(track: Track, warn: (error: unknown) => void) {
+  const sentComments = new Map<string, Promise<void>>()
+
+  /** A browser that gets no response posts its form again, with the ID that the site gave it. */
+  async function trackOnce(id: string | null, visitor: string, comment: Events['comments']) {
+    const key = JSON.stringify([id ?? randomUUID(), comment])
+    const sent = sentComments.get(key) ?? track('comments', visitor, comment)
+    sentComments.set(key, sent)
+    const [oldest = ''] = sentComments.keys()
+    if (sentComments.size > MAX_REMEMBERED_COMMENTS) sentComments.delete(oldest)
+    await sent.catch((error: unknown) => {
+      sentComments.delete(key)
+      throw error
+    })
+  }
+
   return async ({ method, url, cookie, form }: WebRequest): Promise<WebResponse | undefined> => {
     const visitor = /\bvisitor=([\w-]{1,40})/.exec(cookie)?.[1] ?? randomUUID()
     const page = (title: string, html: string): WebResponse => ({
@@ -37,7 +53,7 @@ export function createSite(track: Track, warn: (error: unknown) => void) {
     if (method === 'POST') {
       const text = (form.get('text') ?? '').slice(0, MAX_TEXT_LENGTH)
       // A comment must not be lost, so the response waits for Kafka's acknowledgment.
-      await track('comments', visitor, { article, text })
+      await trackOnce(form.get('id'), visitor, { article, text })
       return { status: 303, headers: { location: url.pathname } }
     }
 
@@ -56,6 +72,7 @@ function articleList(words: string): string {
 function articleBody(article: string): string {
   return `<p>${ARTICLES.get(article)}</p>
     <form method="post" class="row">
+      <input name="id" type="hidden" value="${randomUUID()}">
       <input name="text" aria-label="Your comment" maxlength="${MAX_TEXT_LENGTH}" required>
       <button>Comment</button>
     </form>

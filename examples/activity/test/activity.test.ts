@@ -12,17 +12,18 @@ const NOON = Date.UTC(2026, 0, 1, 12)
 
 function setUp() {
   const driver = new TopologyTestDriver(buildTopology())
-  const open = (path: string, { visitor = 'a', second = 0, comment = '' } = {}) => {
-    const track: Track = async (topic, key, event) => {
-      const input = driver.createInputTopic(topic, Serdes.string, Serdes.json())
-      input.pipeInput(key, event, NOON + second * 1000)
-    }
-    const site = createSite(track, assert.ifError)
+  let now = NOON
+  const track: Track = async (topic, key, event) => {
+    driver.createInputTopic(topic, Serdes.string, Serdes.json()).pipeInput(key, event, now)
+  }
+  const site = createSite(track, assert.ifError)
+  const open = (path: string, { visitor = 'a', second = 0, comment = '', id = '' } = {}) => {
+    now = NOON + second * 1000
     return site({
       method: comment ? 'POST' : 'GET',
       url: new URL(path, 'http://localhost'),
       cookie: `visitor=${visitor}`,
-      form: new URLSearchParams({ text: comment }),
+      form: new URLSearchParams({ text: comment, ...(id && { id }) }),
     })
   }
   return { open, statisticsAt: (second: number) => readStatistics(driver, NOON + second * 1000) }
@@ -53,6 +54,12 @@ test('ends a visit after ten idle seconds', async () => {
   assert.equal(statisticsAt(9).online, 2)
   assert.equal(statisticsAt(11).online, 1)
   assert.equal(statisticsAt(19).online, 0)
+})
+
+test('stores a comment once if its form is posted again', async () => {
+  const { open, statisticsAt } = setUp()
+  for (const id of ['a', 'a', 'b']) await open('/groups', { comment: 'Well put', id })
+  assert.deepEqual(statisticsAt(0).comments, { groups: ['Well put', 'Well put'] })
 })
 
 test('keeps the ten latest comments on an article', async () => {

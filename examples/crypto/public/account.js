@@ -36,7 +36,12 @@ setInterval(() => key && !document.hidden && refresh(), REFRESH_MS)
 onSubmit(walletForm, async (fields) => {
   // The visitor may paste the whole line that the terminal has printed.
   const pasted = /[\w-]+\.[\w-]+/.exec(fields.key)?.[0] ?? ''
-  const opened = await request('GET', '/api/account', undefined, { 'x-api-key': pasted })
+  const opened = await request('GET', '/api/account', undefined, { 'x-api-key': pasted }).catch(
+    (error) => {
+      if (error.status === 401) error.message = 'This API key is not valid.'
+      throw error
+    },
+  )
   key = pasted
   walletForm.reset()
   for (const { elements } of [transferForm, alarmForm]) {
@@ -46,8 +51,7 @@ onSubmit(walletForm, async (fields) => {
   suggestAlarm()
 })
 
-onSubmit(transferForm, async ({ to, coin, amount }, trail) => {
-  const id = `page-${crypto.getRandomValues(new BigUint64Array(1))[0].toString(36)}`
+onSubmit(transferForm, async ({ to, coin, amount }, trail, id) => {
   // The gateway responds with 422 if the wallet service has rejected the transfer.
   const send = () =>
     call('POST', '/transfers', { id, to, coin, amount: Number(amount) }).catch((error) => {
@@ -55,13 +59,13 @@ onSubmit(transferForm, async ({ to, coin, amount }, trail) => {
       throw error
     })
   let receipt = await send()
-  trail.passed('transfers', `Stored under the key ${coin}.`)
   const isPending = () => receipt.result.includes('pending')
   // A retry has the same ID, so it cannot pay twice.
   await trail.waitFor('the wallet service', async () => {
     if (isPending()) receipt = await send()
     return !isPending()
   })
+  trail.passed('transfers', `Stored under the key ${coin}.`)
   if (receipt.result !== 'done') {
     return trail.passed('receipts', `Rejected: ${receipt.result}.`, 'bad')
   }

@@ -28,6 +28,10 @@ topics:
     partitions: 1
     config:
       cleanup.policy: compact
+  balances:
+    partitions: 3
+    config:
+      cleanup.policy: compact
   mean-prices: 3
   predictions: 3
   transfers: 3

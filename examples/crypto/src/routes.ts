@@ -19,7 +19,7 @@ export const TABLES = [
   'validUsers',
   'best',
   'predictions',
-  'ledger',
+  'balances',
   'receipts',
   'inboxes',
 ] as const
@@ -70,9 +70,8 @@ function getInbox({ tables }: Backend, { name }: User): JsonResponse {
   return [200, tables.inboxes.get(name) ?? []]
 }
 
-/** The latest ledger entry of an account contains its balance. */
 function getWallet({ tables }: Backend, { name }: User): JsonResponse {
-  const balanceOf = (coin: string) => tables.ledger.get(accountKey(name, coin))?.balance ?? 0
+  const balanceOf = (coin: string) => tables.balances.get(accountKey(name, coin))?.balance ?? 0
   return [200, Object.fromEntries(COINS.map((coin) => [coin, balanceOf(coin)]))]
 }
 

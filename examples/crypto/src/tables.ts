@@ -11,14 +11,14 @@ import { checkBestPrices } from './best.ts'
 import { checkListing } from './collector.ts'
 import { checkPrediction } from './prediction.ts'
 import { TOPICS } from './topics.ts'
-import { checkLedgerEntry, checkReceipt } from './transfer.ts'
+import { checkBalance, checkReceipt } from './transfer.ts'
 import { checkUser } from './users.ts'
 
 /** The check of each table's values, by its name in TOPICS. A table skips an invalid record. */
 const CHECKS = {
+  balances: checkBalance,
   best: checkBestPrices,
   inboxes: checkInbox,
-  ledger: checkLedgerEntry,
   listings: checkListing,
   predictions: checkPrediction,
   receipts: checkReceipt,

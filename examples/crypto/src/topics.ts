@@ -13,6 +13,7 @@ export const TOPICS = {
   transfers: 'transfers', // coin
   receipts: 'receipts', // 'COIN SENDER ID'
   ledger: 'ledger', // 'USER COIN'
+  balances: 'balances', // 'USER COIN'
   alarms: 'alarms', // pair
   inboxes: 'inboxes', // user
   unreadable: 'unreadable',

@@ -27,12 +27,14 @@ export interface LedgerEntry {
   balance: number
 }
 
+export type Balance = Pick<LedgerEntry, 'balance'>
+
 export const checkReceipt = withFields<Receipt>({
   to: 'string',
   amount: 'number',
   result: 'string',
 })
-export const checkLedgerEntry = withFields<LedgerEntry>({ change: 'number', balance: 'number' })
+export const checkBalance = withFields<Balance>({ balance: 'number' })
 
 /** Validates a transfer and returns its known fields. */
 export function checkTransfer(value: unknown): Transfer {

@@ -18,6 +18,7 @@ import { COINS } from './market.ts'
 import { TOPICS } from './topics.ts'
 import {
   accountKey,
+  type Balance,
   BANK,
   checkTransfer,
   type LedgerEntry,
@@ -49,9 +50,13 @@ export function buildWallets(): Topology {
       stores: [balanceStore, decidedStore],
     })
   receipts.to(TOPICS.receipts)
-  receipts
-    .flatMap((_key, receipt) => ledgerEntries(receipt), { key, value: Serdes.json<LedgerEntry>() })
-    .to(TOPICS.ledger)
+  const entries = receipts.flatMap((_key, receipt) => ledgerEntries(receipt), {
+    key,
+    value: Serdes.json<LedgerEntry>(),
+  })
+  entries.to(TOPICS.ledger)
+  // The ledger is a history, in which a replayed entry would look like the newest one.
+  entries.mapValues(({ balance }) => ({ balance }), Serdes.json<Balance>()).to(TOPICS.balances)
   return builder.build()
 }
 

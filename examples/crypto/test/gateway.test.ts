@@ -8,7 +8,7 @@ import { serveJson } from '../../lib/json-api.ts'
 import { connectProducer, runTopology } from '../../lib/service.ts'
 import { createGateway } from '../src/gateway.ts'
 import { RateLimiter } from '../src/rate-limiter.ts'
-import { TABLES } from '../src/routes.ts'
+import { type Backend, ROUTES, TABLES } from '../src/routes.ts'
 import { openTables } from '../src/tables.ts'
 import { buildValidUsers, createLogin, saveUsers } from '../src/users.ts'
 import { buildWallets } from '../src/wallets.ts'
@@ -68,6 +68,21 @@ test('pays from the wallet of the caller, and only once for each ID', async (t) 
   assert.equal((await send(ANN, 'POST /transfers', { ...rent, amount: 31 })).status, 409)
   const theft = { ...rent, id: 'theft', from: 'bank', amount: 71 }
   assert.equal((await send(ANN, 'POST /transfers', theft)).status, 422)
+})
+
+test('shows the newest balance after an old ledger entry is written again', async (t) => {
+  const send = await startGateway(t)
+  const deposit = { to: 'ann', coin: 'BTC', amount: 100 }
+  await send(ADMIN, 'POST /deposits', { ...deposit, id: 'first' })
+  await send(ADMIN, 'POST /deposits', { ...deposit, id: 'second' })
+  const first = (await kafka.records('ledger')).find(({ key }) => key === 'ann BTC')!
+  await kafka.produce('ledger', { key: 'ann BTC', value: first.value, partition: first.partition })
+  // A new gateway reads its topics to their ends before it starts.
+  const { bootstrapServers } = kafka
+  const { tables, close } = await openTables('late', TABLES, { bootstrapServers })
+  t.after(close)
+  const [, wallet] = await ROUTES['GET /wallet']!.handle({ tables } as Backend, ANN.user, {})
+  assert.equal((wallet as { BTC: number }).BTC, 200)
 })
 
 test("shows the caller's own account, and a wallet only to a trader", async (t) => {

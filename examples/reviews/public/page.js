@@ -17,9 +17,10 @@ onState(({ databaseName, problem = '', valid, frauds, courses, latest }) => {
   names.replaceChildren(...courses.map(({ course }) => new Option(course, course)))
 })
 
-onSubmit(form, async ({ course, account, stars, text }, trail) => {
-  const review = { course, account, stars: Number(stars), text }
-  const { id, partition, offset } = await request('POST', '/api/reviews', review)
+onSubmit(form, async ({ course, account, stars, text }, trail, id) => {
+  // The fraud filter drops a review whose ID it has seen, so a retry cannot count twice.
+  const review = { id, course, account, stars: Number(stars), text }
+  const { partition, offset } = await request('POST', '/api/reviews', review)
   trail.passed('reviews', `Stored in partition ${partition} at offset ${offset}.`)
 
   const verdict = () => request('GET', `/verdict?${new URLSearchParams({ course, id })}`)

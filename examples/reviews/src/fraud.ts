@@ -13,7 +13,8 @@ import { type Review, TOPICS } from './review.ts'
 import { reviewsByCourse } from './reviews-by-course.ts'
 import { type WordCounts, WordModel } from './words.ts'
 
-const LINK = /https?:\/\/|www\./i
+/** A bare domain needs a common ending in lower case, so "Node.js" and "ASP.NET" are not links. */
+const LINKS = [/\bhttps?:\/\/|\bwww\.[a-z\d]/i, /\w\.(com|net|org|info|biz|shop|xyz)\b/]
 /** Honest reviewers often write the same few words. */
 const MIN_COPIED_LENGTH = 20
 const AD_THRESHOLD = 0.99
@@ -59,7 +60,7 @@ function judge(context: ProcessorContext<string, JudgedReview>) {
   /** Returns the reason of the first rule that flags the review. */
   function findFraud({ id, course, text }: Review): string | null {
     const model = new WordModel(words, course)
-    if (LINK.test(text)) {
+    if (LINKS.some((link) => link.test(text))) {
       model.learn(text, true)
       return 'advertises'
     }

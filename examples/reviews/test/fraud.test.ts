@@ -34,6 +34,13 @@ test('flags a review with a link', () => {
   })
 })
 
+test('flags a bare domain, but not a word that only resembles a link', () => {
+  const ads = ['Buy at cheapwatches.com', 'See WWW.example.de']
+  const honest = ['Awww. Loved it', 'Awww.Loved it', 'Good on Node.js and ASP.NET', 'Ok.come again']
+  const { valid } = filter(...[...ads, ...honest].map((text) => reviewOf({ id: text, text })))
+  assert.deepEqual(valid, honest)
+})
+
 test('flags the copy of a long text, but only in the same course', () => {
   const result = filter(
     reviewOf({ id: 'original', text: PRAISE }),

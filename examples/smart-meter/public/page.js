@@ -58,8 +58,13 @@ function drawRelay(card, isOn) {
 async function sendCommand(card, meter, isOn) {
   fill(card, { relay: 'Waiting for the meter…' })
   const body = new URLSearchParams({ meter, state: isOn ? 'on' : 'off' })
-  const response = await fetch('/relay', { method: 'POST', body }).catch(() => undefined)
-  if (!response?.ok) fill(card, { relay: 'The command failed. Try again.' })
+  try {
+    const response = await fetch('/relay', { method: 'POST', body })
+    const problem = await response.text()
+    if (!response.ok) fill(card, { relay: `The command failed: ${problem}` })
+  } catch {
+    fill(card, { relay: 'No response. It is safe to try again.' })
+  }
 }
 
 const byName = (a, b) => a.localeCompare(b)

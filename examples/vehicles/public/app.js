@@ -1,5 +1,6 @@
 // The page layout and navigation. Hiding features that a role cannot use is only a convenience, because the services
 // enforce the permissions.
+import { ignoreDoubleClicks } from '../../lib/actions.js'
 import { carView } from './car.js'
 import { carsView } from './cars.js'
 import { make, showError } from './elements.js'
@@ -8,6 +9,7 @@ import { mapView } from './map.js'
 import { peopleView } from './people.js'
 import { api, redirectToLogin, settings } from './session.js'
 
+ignoreDoubleClicks()
 addEventListener('unhandledrejection', ({ reason }) => showError(reason.message))
 document.getElementById('leave').addEventListener('click', () => {
   // The next user may not be allowed to see this car.

@@ -6,32 +6,32 @@ const CHART = { seconds: 120, width: 600, height: 170 }
 const MAX_ROWS = 10
 
 export async function carView(id, { isAtLeast }) {
-  let device = await api('GET', `/devices/${id}`)
+  const opened = await api('GET', `/devices/${id}`)
   const [title, chart, trips, alerts] = [make('h2'), make('div'), make('div'), make('div')]
   const removal = new AbortController()
 
   async function update() {
-    const [speeds, ...histories] = await Promise.all(
-      ['speeds', 'trips', 'alerts'].map((what) => api('GET', `/devices/${id}/${what}`)),
+    const [device, speeds, ...histories] = await Promise.all(
+      ['', '/speeds', '/trips', '/alerts'].map((what) => api('GET', `/devices/${id}${what}`)),
     )
-    title.textContent = `${id} · ${device.model} · ${device.user}`
+    title.textContent = `${id} · ${device.model} · ${device.user}${device.isActive ? '' : ' · deactivated'}`
     chart.replaceChildren(...createChart(speeds, device.speedLimit))
     trips.replaceChildren(
       newest(['Start', 'Duration', 'Distance', 'Top speed'], histories[0], tripRow),
     )
     alerts.replaceChildren(newest(['Time', 'Type', 'Speed'], histories[1], alertRow))
   }
-  async function change({ user, action }, trail) {
+  async function change({ user, action }, trail, actionId) {
     if (action === 'remove') {
+      if (!confirm(`Remove ${id}? Its limits are deleted, and its readings are refused.`)) return
       removal.abort()
-      await api('DELETE', `/devices/${id}`)
+      await api('DELETE', `/devices/${id}`, undefined, actionId)
       trail.passed('devices', `A tombstone has deleted ${id}.`)
       return trail.passed('devices-valid', 'The intake now refuses its readings.')
     }
-    if (user === device.user) throw new Error(`This device already belongs to ${user}.`)
-    device = await api('PATCH', `/devices/${id}`, { user })
+    await api('PATCH', `/devices/${id}`, { user })
     trail.passed('devices', `${id} belongs to ${user}.`)
-    trail.passed('devices-valid', `${user} sees only what happens from now on.`)
+    trail.passed('devices-valid', `${user} sees nothing from before the car was theirs.`)
   }
 
   await follow(chart, update, removal.signal)
@@ -40,9 +40,9 @@ export async function carView(id, { isAtLeast }) {
       'div',
       { className: 'columns' },
       make('section', { className: 'card' }, title, chart),
-      card('Health', ...describeHealth(device)),
+      card('Health', ...describeHealth(opened)),
     ),
-    isAtLeast('support') && (await createDeviceForm(device, change)),
+    isAtLeast('support') && (await createDeviceForm(opened, change)),
     make(
       'div',
       { className: 'columns even' },

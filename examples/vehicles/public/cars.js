@@ -49,8 +49,8 @@ export async function carsView({ isAtLeast, show }) {
     `The ${count} past oil change predictions were off by ${error.toFixed(1)} days on average. ` +
     `The best constant estimate (${constant} days) was off by ${errorOfConstant.toFixed(1)} days.`
   const list = make('div', {}, table(HEADERS, devices.map(cellsOf)))
-  async function register(fields, trail) {
-    const { id, user } = await api('POST', '/devices', fields)
+  async function register(fields, trail, actionId) {
+    const { id, user } = await api('POST', '/devices', fields, actionId)
     trail.passed('devices', `${id} belongs to ${user}.`)
     trail.passed('devices-valid', 'The intake now admits its readings.')
     list.replaceChildren(table(HEADERS, (await api('GET', '/devices')).map(cellsOf)))

@@ -45,7 +45,7 @@ export function createCity() {
     for (const [car, dot] of dots) {
       if (!cars.some((each) => each.car === car) && dots.delete(car)) dot.remove()
     }
-    for (const { car, time, speed, ...position } of cars) {
+    for (const { car, time, speed, isActive, ...position } of cars) {
       if (!dots.has(car)) dots.set(car, svg.appendChild(createDot(car)))
       const [dot, [x, y]] = [dots.get(car), toPoint(position)]
       const isParked = !isRecent(time / 1000)
@@ -53,11 +53,11 @@ export function createCity() {
         'bad',
         alerts.some((alert) => alert.car === car && isRecent(alert.time)),
       )
-      dot.classList.toggle('parked', isParked)
+      dot.classList.toggle('parked', isParked || !isActive)
       dot.classList.toggle('selected', car === selected)
       dot.classList.toggle('named', car === selected || cars.length <= MAX_NAMES)
       dot.style.transform = `translate(${x}px, ${y}px)`
-      dot.querySelector('.speed').textContent = isParked ? 'P' : speed
+      dot.querySelector('.speed').textContent = isActive ? (isParked ? 'P' : speed) : '×'
     }
     // The last element is drawn on top.
     if (dots.has(selected) && dots.get(selected) !== svg.lastChild) svg.append(dots.get(selected))
@@ -74,10 +74,11 @@ export function createCity() {
 }
 
 /**
- * Calls `onRectangle` while the user drags a rectangle, or moves between two clicks on its corners.
- * A finger that drags scrolls the page, so it has to tap twice. A click on a car calls `onCar`.
+ * Calls `onRectangle` while the user drags a rectangle. A finger that drags scrolls the page, so it
+ * taps two corners instead. A click on a car calls `onCar`.
  */
 export function followPointer(svg, onRectangle, onCar) {
+  const mark = draw('circle', { class: 'corner', r: 10 })
   let corner
   const pointOf = ({ clientX, clientY }) => {
     const { x, y } = new DOMPoint(clientX, clientY).matrixTransform(svg.getScreenCTM().inverse())
@@ -89,6 +90,10 @@ export function followPointer(svg, onRectangle, onCar) {
     if (isLarge) onRectangle(rectangle(corner, point))
     return isLarge
   }
+  function dropCorner() {
+    corner = undefined
+    mark.remove()
+  }
   svg.addEventListener('pointerdown', (event) => {
     const car = event.target.closest('.car')?.dataset.car
     if (corner !== undefined) return
@@ -96,12 +101,14 @@ export function followPointer(svg, onRectangle, onCar) {
     else onCar(car)
   })
   svg.addEventListener('pointermove', (event) => event.pointerType === 'mouse' && stretch(event))
-  svg.addEventListener('pointerup', (event) => stretch(event) && (corner = undefined))
-  svg.addEventListener('pointercancel', () => (corner = undefined))
-  svg.addEventListener(
-    'pointerleave',
-    (event) => event.pointerType === 'mouse' && (corner = undefined),
-  )
+  svg.addEventListener('pointerup', (event) => {
+    const isFirstTap = event.pointerType !== 'mouse' && corner !== undefined && !mark.isConnected
+    if (stretch(event) || !isFirstTap) return dropCorner()
+    mark.setAttribute('transform', `translate(${corner})`)
+    svg.append(mark)
+  })
+  svg.addEventListener('pointercancel', dropCorner)
+  svg.addEventListener('pointerleave', (event) => event.pointerType === 'mouse' && dropCorner())
 }
 
 function createDot(car) {

@@ -16,7 +16,7 @@ export async function mapView({ isAtLeast }) {
     count.textContent =
       map.cars.length === 0
         ? 'No car has sent data in the last two minutes.'
-        : `Cars: ${map.cars.length}. The numbers are speeds in km/h.`
+        : `Cars: ${map.cars.length}. The numbers are speeds in km/h. P is parked, and × is deactivated.`
     const items = map.alerts.map(({ time, car, kind }) =>
       make(
         'li',
@@ -40,15 +40,22 @@ function createLimits(devices, city, map, mayChange) {
   const car = select('car', [...devices.keys()])
   const limit = input('speedLimit', { type: 'number', min: 10, max: 200, disabled: !mayChange })
   const hint = make('small')
-  let geofence
+  /** The fields that the user has edited. Saving others would undo what someone else has saved. */
+  let edits = {}
 
+  function editGeofence(corners) {
+    edits.geofence = corners
+    setGeofence(corners)
+  }
   function setGeofence(corners) {
-    geofence = corners
     city.showArea(corners)
-    const how = mayChange ? ' To draw one, drag on the map, or tap two corners.' : ''
+    const how = mayChange
+      ? ' To draw one, drag on the map, or tap two corners on a touch screen.'
+      : ''
     hint.textContent = `The geofence is ${corners ? 'the blue area' : 'the city limits'}.${how}`
   }
   function choose(id) {
+    edits = {}
     car.value = id
     limit.value = devices.get(id).speedLimit
     setGeofence(devices.get(id).geofence ?? null)
@@ -58,29 +65,29 @@ function createLimits(devices, city, map, mayChange) {
     const position = map.cars.find((each) => each.car === car.value)
     if (position === undefined) return
     const corner = (by) => toPoint(position).map((value) => value + by)
-    setGeofence(rectangle(corner(-0.6 * BLOCK), corner(0.6 * BLOCK)))
+    editGeofence(rectangle(corner(-0.6 * BLOCK), corner(0.6 * BLOCK)))
   }
   async function save({ car: id }, trail) {
-    const device = await api('PATCH', `/devices/${id}`, {
-      speedLimit: limit.valueAsNumber,
-      geofence,
-    })
+    const sent = JSON.stringify(edits)
+    const device = await api('PATCH', `/devices/${id}`, edits)
     devices.set(id, device)
+    if (car.value === id && JSON.stringify(edits) === sent) choose(id)
     await awaitAlert(device, map, trail)
   }
 
   car.addEventListener('change', () => choose(car.value))
+  limit.addEventListener('input', () => (edits.speedLimit = limit.valueAsNumber))
   followPointer(
     city.svg,
-    (corners) => mayChange && setGeofence(corners),
-    (id) => devices.has(id) && choose(id),
+    (corners) => mayChange && editGeofence(corners),
+    (id) => devices.has(id) && id !== car.value && choose(id),
   )
   city.svg.classList.toggle('editable', mayChange)
   choose(car.value)
   const fields = [row(field('Car', car), field('Speed limit (km/h)', limit)), hint]
   const presets = row(
     button('Around the car', surroundCar),
-    button('City limits', () => setGeofence(null)),
+    button('City limits', () => editGeofence(null)),
   )
   if (mayChange) return form('Limits', 'Save limits', save, ...fields, presets)
   return form('Limits', null, save, ...fields, make('small', {}, 'Only an owner can change them.'))

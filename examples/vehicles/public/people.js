@@ -50,7 +50,7 @@ async function newUser(me, show) {
   return form(
     'Add a user',
     'Add',
-    (values) => api('POST', '/users', values).then(show),
+    (values, _trail, actionId) => api('POST', '/users', values, actionId).then(show),
     row(
       field('User name', input('name')),
       field('Full name', input('fullName')),

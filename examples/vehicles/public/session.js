@@ -1,4 +1,5 @@
 // The browser side of the login (authorization code flow with PKCE), and API requests that use the resulting token.
+import { request } from '../../lib/actions.js'
 import { showError } from './elements.js'
 
 export const settings = await (await fetch('settings.json')).json()
@@ -50,16 +51,17 @@ if (back.has('code') && back.get('state') === sessionStorage.state) {
 }
 if (sessionStorage.token === undefined) await redirectToLogin()
 
-/** Calls a service. If the request fails, the promise rejects with the service's error message. */
-export async function api(method, path, body) {
-  const options = {
-    method,
-    headers: { authorization: `Bearer ${sessionStorage.token}` },
-    body: JSON.stringify(body),
+/**
+ * Calls a service. If the request fails, the promise rejects with the service's error message. The
+ * service performs a change only once for each `actionId`.
+ */
+export async function api(method, path, body, actionId) {
+  const headers = { authorization: `Bearer ${sessionStorage.token}` }
+  if (actionId !== undefined) headers['idempotency-key'] = actionId
+  try {
+    return await request(method, `/api${path}`, body, headers)
+  } catch (error) {
+    if (error.status === 401) return redirectToLogin()
+    throw error
   }
-  const response = await fetch(`/api${path}`, options)
-  if (response.status === 401) return redirectToLogin()
-  const value = await response.json()
-  if (!response.ok) throw new Error(value.error)
-  return value
 }

@@ -24,7 +24,10 @@ export const SERVICES: Record<string, Permissions> = {
     writes: ['readings', 'checkups', 'refused', 'unreadable'],
   },
   rules: { reads: ['readings', 'devices-valid'], writes: ['alerts', 'unreadable'] },
-  history: { reads: ['readings', 'alerts'], writes: ['trips', 'alert-history', 'unreadable'] },
+  history: {
+    reads: ['readings', 'alerts', 'devices-valid'],
+    writes: ['trips', 'alert-history', 'unreadable'],
+  },
   health: { reads: ['checkups'], writes: ['health', 'advice', 'predictions', 'unreadable'] },
   notify: { reads: ['alerts', 'advice'], writes: ['notifications', 'unreadable'] },
   sink: { reads: ['readings', 'alerts'] },

@@ -3,10 +3,13 @@
 import type { IncomingMessage } from 'node:http'
 import { createRemoteJWKSet, errors, jwtVerify } from 'jose'
 import { HttpError, readBody, serveJson } from '../../lib/json-api.ts'
+import { createChangeQueue } from './change-queue.ts'
 import { log } from './log.ts'
 import type { User } from './roles.ts'
 import { setting } from './settings.ts'
 import type { Table } from './tables.ts'
+
+const KEY_FAILURES = [errors.JWKSTimeout.code, errors.JWKSInvalid.code, errors.JOSEError.code]
 
 export interface ApiRequest<Caller> {
   caller: Caller
@@ -26,7 +29,7 @@ export async function serveApi<Caller>(
   identify: (subject: string) => Caller,
 ): Promise<void> {
   const subjectOf = createTokenVerifier(setting('LOGIN_URL'))
-  let lastChange: Promise<unknown> = Promise.resolve()
+  const runChange = createChangeQueue()
 
   await serveJson(port, async (request) => {
     const { pathname, searchParams: query } = new URL(`http://localhost${request.url}`)
@@ -43,10 +46,10 @@ export async function serveApi<Caller>(
       if (request.method === 'GET') return [200, await route({ ...common, body: {} })]
 
       const body = request.method === 'DELETE' ? {} : await readBody(request)
-      // Changes run one at a time. Each reads a table and then writes, so it must see the last one.
-      const change = () => route({ ...common, body })
-      lastChange = lastChange.then(change, change)
-      return [request.method === 'POST' ? 201 : 200, await lastChange]
+      const actionId = request.headers['idempotency-key']
+      const action = actionId && JSON.stringify([subject, actionId, request.method, pathname, body])
+      const result = await runChange(() => route({ ...common, body }), action)
+      return [request.method === 'POST' ? 201 : 200, result]
     } catch (error) {
       // serveJson logs all other errors.
       if (error instanceof HttpError) {
@@ -75,7 +78,7 @@ function createTokenVerifier(issuer: string): (request: IncomingMessage) => Prom
       return (await jwtVerify(token, keys, expected)).payload.sub!
     } catch (error) {
       // A failure to fetch the keys does not mean that the token is invalid.
-      if (!(error instanceof errors.JOSEError) || error instanceof errors.JWKSTimeout) throw error
+      if (!(error instanceof errors.JOSEError) || KEY_FAILURES.includes(error.code)) throw error
       throw new HttpError(401, `invalid token: ${error.message}`, { 'www-authenticate': 'Bearer' })
     }
   }

@@ -147,7 +147,14 @@ function mapOf(caller: User, recent: Recent, tables: DeviceTables) {
   const cars = own.flatMap((device) =>
     readingsOf(caller, device, recent)
       .slice(-1)
-      .map(({ time, speed, lat, lon }) => ({ car: device.id, time: time * 1000, speed, lat, lon })),
+      .map(({ time, speed, lat, lon }) => ({
+        car: device.id,
+        isActive: device.isActive,
+        time: time * 1000,
+        speed,
+        lat,
+        lon,
+      })),
   )
   return { cars, alerts: latestAlertsOf(caller, own, tables['alert-history']) }
 }

@@ -10,6 +10,7 @@ import {
   type Windowed,
 } from 'samsa/streams'
 import { required } from '../../lib/dead-letters.ts'
+import { checkDevice } from './device.ts'
 import { jsonRecords } from './kafka.ts'
 import { DAY_S, type Reading } from './obd.ts'
 import { type Alert, checkAlert } from './rules.ts'
@@ -35,13 +36,19 @@ interface Extremes {
 
 export function buildHistory(readings: Serde<Reading>): Topology {
   const builder = new StreamsBuilder()
+  const devices = builder.table('devices-valid', { ...jsonRecords(checkDevice), as: 'devices' })
   builder
     .stream<string, Reading>('readings', {
       key: Serdes.string,
       value: readings,
       timestamp: (_car, reading) => reading && reading.time * 1000,
     })
-    .groupByKey()
+    .leftJoin(devices, (reading, device) => ({ ...reading, since: device?.since ?? 0 }))
+    // A car's new user may not see the past, so a reassignment starts a new trip.
+    .groupBy((car, { time, since }) => `${car}/${time < since ? 0 : since}`, {
+      name: 'by-user',
+      ...jsonRecords<Reading & { since: number }>(),
+    })
     .windowedBy(SessionWindows.ofInactivityGapAndGrace(INACTIVITY_GAP_MS, GRACE_MS))
     .aggregate(noReadings, add, merge, { as: 'sessions', value: Serdes.json<Extremes>() })
     .toStream()
@@ -62,15 +69,15 @@ function noReadings(): Extremes {
   return { fromKm: Infinity, toKm: 0, topSpeed: 0 }
 }
 
-function add(car: string, { km, speed }: Reading, trip: Extremes): Extremes {
+function add(key: string, { km, speed }: Reading, trip: Extremes): Extremes {
   const step = km - trip.toKm
   // The odometer has jumped, so count on from its new value.
   const isJump = trip.fromKm !== Infinity && (step < 0 || step > MAX_STEP_KM)
   const before = isJump ? { ...trip, fromKm: trip.fromKm + step, toKm: km } : trip
-  return merge(car, before, { fromKm: km, toKm: km, topSpeed: speed })
+  return merge(key, before, { fromKm: km, toKm: km, topSpeed: speed })
 }
 
-function merge(_car: string, a: Extremes, b: Extremes): Extremes {
+function merge(_key: string, a: Extremes, b: Extremes): Extremes {
   return {
     fromKm: Math.min(a.fromKm, b.fromKm),
     toKm: Math.max(a.toKm, b.toKm),
@@ -78,7 +85,8 @@ function merge(_car: string, a: Extremes, b: Extremes): Extremes {
   }
 }
 
-function toTrip({ key: car, window }: Windowed<string>, extremes: Extremes): [string, Trip] {
+function toTrip({ key, window }: Windowed<string>, extremes: Extremes): [string, Trip] {
+  const [car] = key.split('/')
   const time = window.start / 1000
   const seconds = (window.end - window.start) / 1000
   const km = Number((extremes.toKm - extremes.fromKm).toFixed(1))

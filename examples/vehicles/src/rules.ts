@@ -33,6 +33,7 @@ interface Car {
   last: Motion
   open: AlertKind[]
   geofence?: Position[] | undefined
+  speedLimit?: number
 }
 
 /** `isOpen` says whether the previous reading broke the rule too. */
@@ -74,11 +75,14 @@ function watch(context: ProcessorContext<string, Alert>) {
     const { time, lat, lon, speed, speedLimit, geofence } = now
     const before = cars.get(car)
     const last = before?.last ?? { time: time - 1, speed }
-    // A car that is outside its new geofence gets an alert, even if it had left the old one too.
-    const isNewArea = !isDeepStrictEqual(geofence, before?.geofence)
-    const open = (before?.open ?? []).filter((kind) => kind !== 'left the area' || !isNewArea)
+    // A car that breaks a new limit gets an alert, even if it was breaking the old one too.
+    const hasNewLimit: Partial<Record<AlertKind, boolean>> = {
+      speeding: speedLimit !== (before?.speedLimit ?? speedLimit),
+      'left the area': !isDeepStrictEqual(geofence, before?.geofence),
+    }
+    const open = (before?.open ?? []).filter((kind) => !hasNewLimit[kind])
     const broken = KINDS.filter((kind) => RULES[kind](now, last, open.includes(kind)))
-    cars.put(car, { last: { time, speed }, open: broken, geofence })
+    cars.put(car, { last: { time, speed }, open: broken, geofence, speedLimit })
     for (const kind of broken.filter((each) => !open.includes(each))) {
       context.forward({ ...record, value: { car, kind, time, lat, lon, speed, speedLimit } })
     }

@@ -27,7 +27,7 @@ export async function searchLogs({ caller, query }: ApiRequest<User>) {
     track_total_hits: true,
     aggs: { services: { terms: { field: 'service', size: 100, order: { _key: 'asc' } } } },
   }
-  const path = '/logs/_search?ignore_unavailable'
+  const path = '/logs/_search?ignore_unavailable=true'
   const { hits, aggregations } = await openSearch<SearchResult>('POST', path, [search])
   const buckets = aggregations?.services.buckets ?? []
   return {

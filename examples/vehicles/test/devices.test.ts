@@ -161,6 +161,15 @@ test("lets the owner set a driver's speed limit, but not the driver", async () =
   assert.equal(routes['GET /devices'](request(dan))[0]?.speedLimit, 30)
 })
 
+test('marks a deactivated car on the map', async () => {
+  const { routes } = startService()
+  await routes['PATCH /devices/:id'](request(olga, 'dan-car', { isActive: false }))
+  assert.deepEqual(
+    routes['GET /map'](request(olga)).cars.map(({ isActive }) => isActive),
+    [false, true],
+  )
+})
+
 test('takes a car off the map after two minutes without a reading', () => {
   const { routes, latest } = startService()
   latest.set('dan-car', [readingAt(0, { time: Date.now() / 1000 - 121 })])

@@ -31,6 +31,18 @@ test("uses the device's own speed limit", () => {
   assert.deepEqual(alertsOf(atSpeeds(100), 130), [])
 })
 
+test('raises another alert if the limit of a speeding car is lowered', () => {
+  const driver = new TopologyTestDriver(buildRules(Serdes.json()))
+  for (const [second, speedLimit] of [50, 50, 30, 30].entries()) {
+    send(driver, 'devices-valid', deviceOf({ speedLimit }))
+    send(driver, 'readings', readingAt(second, { speed: 70 }))
+  }
+  assert.deepEqual(
+    read<Alert>(driver, 'alerts').map(({ speedLimit }) => speedLimit),
+    [50, 30],
+  )
+})
+
 test('detects a sudden change of speed, but not the same change over a gap', () => {
   assert.deepEqual(alertsOf(atSpeeds(40, 20, 40)), [
     ['harsh braking', 1],

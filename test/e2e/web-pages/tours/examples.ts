@@ -1,12 +1,14 @@
 // The tours of the examples' pages, as `samsa example run` serves them. They pass with and without
 // the optional servers Mosquitto and InfluxDB.
 import assert from 'node:assert/strict'
-import type { Page } from 'playwright-core'
+import type { Locator, Page } from 'playwright-core'
 import { pageState } from '../../../../examples/lib/checks.js'
 import { openWallet, printedKey } from '../../package/systems/crypto.ts'
 import type { Run } from '../../package/systems/run.ts'
 import { logInOnPage } from '../../package/systems/vehicles.ts'
 import { auditFully, auditStyles, shows } from './audit.ts'
+import { doubleClick, loseNextResponse, submitsOnce } from './forms.ts'
+import { readTable, showsRows } from './tables.ts'
 import type { Setting, Tour } from './tour.ts'
 
 type Use = (page: Page, run: Run, expectStatus: Setting['expectStatus']) => Promise<void>
@@ -16,7 +18,9 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     const main = page.getByRole('main')
     await page.getByLabel('User name').waitFor()
     await auditFully(page)
-    await logInOnPage(page, 'sam', await run.printed(/Password +(\S+)\s/))
+    await page.getByLabel('User name').fill('sam')
+    await page.getByLabel('Password').fill(await run.printed(/Password +(\S+)\s/))
+    await clickTwiceBeforeResponse(button(page, 'Log in'))
     await shows(main, /Cars: [1-9]\d*\./)
     await page.locator('.map .car').first().waitFor()
     await auditStyles(page, 'examples/vehicles/public', 'examples/lib')
@@ -25,15 +29,28 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     await page.getByRole('link', { name: 'Cars', exact: true }).click()
     await page.getByLabel('Device', { exact: true }).fill('car-51')
     await page.getByLabel('Model').fill('Beetle')
-    await page.getByRole('button', { name: 'Register' }).click()
-    await shows(main, /car-51 Beetle/)
+    await retryAfterLostResponse(button(page, 'Register'), /api\/devices$/)
+    await showsRows(page.getByRole('table'), { Car: /^car-51 Beetle/ })
     await auditFully(page)
     await page.getByRole('link', { name: 'car-01' }).click()
     await shows(main, /^car-01 · .* km\/h .*Oil life .*Suggestions \S.*Trips of car-01 .*Alerts/)
+    await showsRows(page.getByRole('table').first(), {
+      Start: /\d\d:\d\d:\d\d$/,
+      Duration: / min$/,
+      Distance: / km$/,
+      'Top speed': / km\/h$/,
+    })
     await page.locator('.chart .speeds[d*=L]').waitFor({ state: 'attached' })
     await auditFully(page)
     await page.getByRole('link', { name: 'People' }).click()
     await shows(main, /olga · owner.*Add a user/)
+    await page.getByLabel('User name').fill('otto')
+    await page.getByLabel('Full name').fill('Otto')
+    await page.getByLabel('Password').fill('long enough')
+    await retryAfterLostResponse(button(page, 'Add'), /api\/users$/)
+    const otto = page.getByRole('listitem').filter({ hasText: /^Otto/ })
+    await submitsOnce(otto.getByRole('button', { name: 'Lock' }), /api\/users\/otto$/)
+    await shows(otto, /otto · owner .* locked/)
     await auditFully(page)
     await page.getByRole('link', { name: 'Logs' }).click()
     await shows(main, /^Log search is off/)
@@ -51,18 +68,19 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
   }),
 
   crypto: liveTour('crypto', async (page, run, expectStatus) => {
-    const pair = page.locator('#pairs')
-    await shows(
-      pair,
-      /BTC\/USD \d+ exchanges [\d,.]+ [A-Z].*? [\d,.]+ [A-Z].*? [\d,.]+ [\d.]+ % naive/,
-    )
+    await showsRows(page.getByRole('table'), {
+      Pair: /^BTC\/USD \d+ exchanges$/,
+      Lowest: /^[\d,.]+ [A-Z]/,
+      Highest: /^[\d,.]+ [A-Z]/,
+      'Mean price in 2 s': /^[\d,.]+$/,
+      'Prediction error': /^[\d.]+ % naive/,
+    })
     await page.locator('#waiting').waitFor({ state: 'hidden' })
     await changes(page, '#pairs')
-    const prices = (await page.locator('#pairs b:is(.low, .high)').allTextContents()).map((text) =>
-      Number(text.replaceAll(',', '')),
-    )
-    const isInverted = (price: number, at: number) => at % 2 === 0 && price > prices[at + 1]!
-    assert.deepEqual(prices.filter(isInverted), [], 'A lowest price is above the highest')
+    const priceOf = (cell: string) => parseFloat(cell.replaceAll(',', ''))
+    for (const { Lowest, Highest } of await readTable(page.getByRole('table'))) {
+      assert.ok(priceOf(Lowest!) <= priceOf(Highest!), `${Lowest} is above ${Highest}`)
+    }
     await page.locator('polyline.low[points]').first().waitFor({ state: 'attached' })
     await shows(page.locator('#collector'), /^collector-\d is active/)
     expectStatus(401, '/api/account')
@@ -82,19 +100,26 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
       await page.getByLabel('Course').fill('Brewing')
       await page.getByRole('radio', { name: stars }).check()
       await page.getByRole('textbox', { name: 'Review' }).fill(text)
-      await page.getByRole('button', { name: 'Post review' }).click()
     }
     await write('5 stars', 'I learned a lot from this course.')
+    await retryAfterLostResponse(button(page, 'Post review'), /api\/reviews$/)
     await shows(page.locator('.trail'), /^reviews Stored .* reviews-valid .* 4\.00 from 2 reviews/)
-    await shows(page.locator('#courses'), /Brewing 4\.00 2 reviews/)
+    const old = JSON.stringify({ account: 'bob', course: 'Brewing', stars: 1, writtenAt: 0 })
+    await fetch(await run.printed(/API +(http\S+)\s/), { method: 'POST', body: old })
+    await showsRows(page.getByRole('table'), {
+      Course: 'Brewing',
+      'All time': '3.00 3 reviews',
+      'Last 90 days': '4.00 2 reviews',
+    })
     await write('1 star', 'Better at www.example.com')
+    await submitsOnce(button(page, 'Post review'), /api\/reviews$/)
     await shows(page.locator('.trail'), /^reviews Stored .* reviews-fraud Flagged: advertises/)
   }),
 
   'smart-meter': liveTour('smart-meter', async (page) => {
     await shows(page.getByRole('main'), /^Meter 90296857 .*\d\.\d+ kW .*Meter 90296858 /)
     const name = 'Water heater of meter 90296858'
-    await page.getByRole('switch', { name, checked: false }).click()
+    await submitsOnce(page.getByRole('switch', { name, checked: false }), /relay$/)
     await page.getByRole('switch', { name, checked: true }).waitFor()
     await shows(page.locator('.quarters').first(), /\d\d:\d\d \d\.\d+/)
   }),
@@ -102,11 +127,11 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
   // Simulated visitors would soon push the comment out of the list.
   activity: liveTour('activity --no-visitors', async (page) => {
     await page.getByLabel('Search terms').fill('named log')
-    await page.getByRole('button', { name: 'Search' }).click()
+    await clickTwiceBeforeResponse(button(page, 'Search'))
     await shows(page.locator('#site'), /Articles with "named log" About topics [^.]*\.[^.]*\.$/)
     await page.getByRole('link', { name: 'About topics' }).click()
     await page.getByLabel('Your comment').fill('Well put')
-    await page.getByRole('button', { name: 'Comment' }).click()
+    await clickTwiceBeforeResponse(button(page, 'Comment'))
     await page.locator('#comments').getByText('Well put').waitFor()
     // The article is viewed again after the comment.
     await shows(page.locator('#traffic'), /Events in total 4 .*peak \d/)
@@ -120,11 +145,14 @@ async function manageDevices(page: Page): Promise<void> {
   await page.evaluate(`location.hash = 'Cars/car-05'`)
   await page.getByText('Trips of car-05').waitFor()
   await page.getByRole('combobox', { name: 'User' }).selectOption('dan')
-  await page.getByRole('button', { name: 'Reassign' }).click()
+  await retryAfterLostResponse(button(page, 'Reassign'), /car-05$/)
   await shows(page.locator('.trail'), /^devices car-05 belongs to dan\. devices-valid/)
   await page.evaluate(`location.hash = 'Cars/car-51'`)
   await page.getByText('Trips of car-51').waitFor()
-  await page.getByRole('button', { name: 'Remove device' }).click()
+  // The first question is declined, and the second is accepted.
+  await page.evaluate('{ let questions = 0; confirm = () => ++questions > 1 }')
+  await button(page, 'Remove device').click()
+  await submitsOnce(button(page, 'Remove device'), /car-51$/)
   await shows(page.locator('.trail'), /^devices A tombstone has deleted car-51/)
 }
 
@@ -135,36 +163,51 @@ async function setLimits(page: Page): Promise<void> {
   // A parked car sends nothing for a minute.
   const moving = await page.locator('.car:not(.parked)').first().getAttribute('data-car')
   await cars.selectOption(moving!)
-  await page.getByLabel('Speed limit').fill('200')
+  // Someone else sets the speed limit while this page is open.
+  const changeElsewhere = async (change: object) => {
+    const headers = { authorization: `Bearer ${await page.evaluate('sessionStorage.token')}` }
+    const url = new URL(`/api/devices/${moving}`, page.url()).href
+    assert.ok((await page.request.patch(url, { headers, data: change })).ok())
+  }
+  await changeElsewhere({ speedLimit: 200 })
   // This rectangle is inside one block, so the car is always outside it.
   const block = (await page.locator('.block').first().boundingBox())!
   await page.mouse.move(block.x + block.width * 0.25, block.y + block.height * 0.25)
   await page.mouse.down()
   await page.mouse.move(block.x + block.width * 0.75, block.y + block.height * 0.75)
   await page.mouse.up()
-  await page.getByRole('button', { name: 'Save limits' }).click()
+  await submitsOnce(button(page, 'Save limits'), /api\/devices/)
   const trail = page.locator('.trail')
   await shows(trail, /^devices 200 km\/h, in its own geofence\. readings .* alert-history/)
   await shows(page.locator('.alerts'), new RegExp(`left the area ${moving}`))
   await auditFully(page)
+
+  // Neither a stray click nor saving a speed limit brings a geofence back.
+  await changeElsewhere({ geofence: null })
+  await page.locator('.block').first().dispatchEvent('pointerdown', { pointerType: 'mouse' })
+  await page.locator('.block').first().dispatchEvent('pointerup', { pointerType: 'mouse' })
+  await page.locator('.block').last().hover({ force: true })
+  await page.getByLabel('Speed limit').fill('190')
+  await button(page, 'Save limits').click()
+  await shows(trail, /^devices 190 km\/h, in the city\./)
 }
 
 async function useWallets(page: Page, run: Run): Promise<void> {
   const [ann, admin] = [await printedKey(run, 'ann'), await printedKey(run, 'admin')]
   const form = (name: string) => page.getByRole('form', { name })
   await page.getByLabel('API key').fill(admin.replace('admin', 'ann'))
-  await page.getByRole('button', { name: 'Open wallet' }).click()
-  await shows(form('Wallet'), /header is missing or invalid/)
+  await doubleClick(button(page, 'Open wallet'))
+  await shows(form('Wallet'), /API key is not valid/)
 
   await openWallet(page, `ANN='X-Api-Key: ${ann}'`)
   await shows(form('Wallet'), /ann, trader .*BTC 100 ETH 0/)
-  await page.getByRole('button', { name: 'Send' }).click()
+  await retryAfterLostResponse(button(page, 'Send'), /api\/transfers$/)
   await shows(form('Send'), /transfers Stored .* receipts Done.* 70 BTC.* ledger −30 for you/)
   await page.getByLabel('Amount').fill('71')
-  await page.getByRole('button', { name: 'Send' }).click()
+  await submitsOnce(button(page, 'Send'), /api\/transfers$/)
   await shows(form('Send'), /receipts Rejected: not enough money/)
   await page.getByLabel('Below').fill('1000000')
-  await page.getByRole('button', { name: 'Set alarm' }).click()
+  await submitsOnce(button(page, 'Set alarm'), /api\/alarms$/)
   await shows(form('alarm'), /alarms Stored .* best-prices .* inboxes The alarm has arrived/)
   await shows(form('Wallet'), /BTC 70 .*BTC\/USD fell below 1,000,000/)
   const state = JSON.stringify(await pageState(new URL(page.url()).origin))
@@ -217,6 +260,33 @@ function liveTour(command: string, use: Use): Tour {
     await auditFully(page)
     await useLiveHeader(page)
   })
+}
+
+function button(page: Page, name: string): Locator {
+  return page.getByRole('button', { name, exact: true })
+}
+
+/** Submits a form whose response gets lost, and then submits it again with a double click. */
+async function retryAfterLostResponse(submit: Locator, url: RegExp): Promise<void> {
+  const page = submit.page()
+  await loseNextResponse(page, url)
+  await submit.click()
+  await shows(page.locator('form', { has: submit }), /The outcome is unknown/)
+  await submitsOnce(submit, url)
+}
+
+/** Double-clicks the button of a form that loads another page, which `submitsOnce` cannot follow. */
+async function clickTwiceBeforeResponse(submit: Locator): Promise<void> {
+  await submit.page().waitForLoadState()
+  const submissions = await submit.evaluate((element) => {
+    let count = 0
+    element.closest('form').addEventListener('submit', () => count++)
+    const { MouseEvent } = element.ownerDocument.defaultView
+    for (const detail of [1, 2])
+      element.dispatchEvent(new MouseEvent('click', { detail, bubbles: true, cancelable: true }))
+    return count
+  })
+  assert.equal(submissions, 1)
 }
 
 async function changes(page: Page, selector: string): Promise<void> {

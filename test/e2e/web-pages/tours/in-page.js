@@ -152,7 +152,8 @@
     for (let one = node.parentElement; !one.contains(other); one = one.parentElement) {
       const { position, backgroundColor: color } = getComputedStyle(one)
       const isOpaque = paint(['white', color]) === paint(['black', color])
-      if (position !== 'static' && isOpaque) return true
+      // A marker on a map has its label on a circle.
+      if ((position !== 'static' && isOpaque) || one.matches('g:has(> circle)')) return true
     }
     return false
   }
