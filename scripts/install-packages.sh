@@ -5,7 +5,7 @@ set -euo pipefail
 packages=("$@")
 [ $# -gt 0 ] || packages=(kcat python3-kafka python3-confluent-kafka wamerican python3 python3-venv gcc g++ make libc6-dev
   librdkafka-dev rsyslog rsyslog-kafka mosquitto mosquitto-clients python3-paho-mqtt buildah debootstrap iproute2
-  python3-yaml postgresql influxdb strace wine wine64 chromium firefox-esr lz4 zstd)
+  python3-yaml postgresql influxdb strace wine wine64 chromium firefox-esr webkit2gtk-driver xvfb lz4 zstd)
 
 missing=()
 for package in "${packages[@]}"; do

@@ -60,6 +60,19 @@ export const ADD_ONS: readonly Stage[] = [
     fullNeeds: ['firefox-esr'],
   },
   {
+    name: 'browsers',
+    covers: 'does the main actions of the console and the lab in Firefox and WebKit',
+    command: tsx('test/e2e/browsers/main.ts'),
+    sources: [
+      'src/addons/console/page/',
+      'src/addons/lab/page/',
+      'src/addons/lab/worker/',
+      'src/addons/ui/',
+      'scripts/pages.mjs',
+    ],
+    needs: ['firefox-esr', 'WebKitWebDriver', 'Xvfb'],
+  },
+  {
     name: 'site',
     covers: 'builds the documentation site below a path prefix, and uses it in Chromium',
     command: `npm run docs -- --build-only --base /samsa/ && npm --prefix site run check && ${tsx('test/e2e/site/main.ts')}`,
