@@ -12,6 +12,8 @@ import type { Setting } from './tour.ts'
 
 /** Only scripts call `produce`, and `parseImport` changes nothing. */
 const WITHOUT_FORM = ['produce', 'parseImport']
+/** The calls whose dialog shows their result. */
+const STAYS_OPEN = ['write', 'sendBack']
 
 /** Double-clicks a dialog's button, which must make the API call `name` once. */
 type Submit = (label: string, name: string) => Promise<void>
@@ -26,6 +28,7 @@ export async function formsTour(setting: Setting): Promise<void> {
     await button.waitFor()
     await auditOnPhone(visitor.page)
     await submitsOnce(button, new RegExp(`/api/${name}$`))
+    if (!STAYS_OPEN.includes(name)) await dialog.waitFor({ state: 'detached' })
     submitted.add(name)
   }
   setting.expectMissing('"orders-copy"')
@@ -102,7 +105,6 @@ async function changeTopic(visitor: Visitor, submit: Submit): Promise<void> {
   await visitor.button('Edit retention.ms')
   await dialog.getByLabel('Value').fill('7200000')
   await submit('Save', 'changeSetting')
-  await dialog.waitFor({ state: 'detached' })
   await page.getByText('2 hours').first().waitFor()
   await choose(visitor, 'Delete all records')
   await submit('Delete all records', 'emptyTopic')

@@ -80,6 +80,8 @@ export async function pressShortcuts(visitor: Visitor): Promise<void> {
       await keyboard.type(key.replace(' ', '').toLowerCase())
       const name = meanings[at]!.replace('Go to ', '')
       await page.getByRole('heading', { level: 1, name, exact: true }).waitFor()
+      // This view focuses its field, which would receive the next shortcut as text.
+      if (name === 'Search') await page.locator('[type=search]:focus').blur()
     }
   }
   const before = page.url()
