@@ -234,7 +234,7 @@ function isData(text: string): boolean {
 function isWord(cell: Cell | undefined): boolean {
   const text = cell?.text.trim() ?? ''
   if (isData(text) || isNullMarker(text) || relativeMsIn(text) !== undefined) return false
-  return /[\p{L}%\u00B0]/u.test(text)
+  return /[\p{L}\p{Sc}%\u00B0]/u.test(text)
 }
 
 function filledCount({ cells }: Row): number {

@@ -9,6 +9,8 @@ export class JoinedTables {
   readonly #titles: readonly string[]
   readonly #names: readonly string[]
   readonly #known: ReadonlySet<string>
+  /** The lengths of the titles, which are faster to look up for each row. */
+  readonly #lengths: ReadonlySet<number>
   readonly #warn: Warn
   readonly #headerLine: number | 'declared' | undefined
   /** The position of each column in the current file, if that file has a different header row. */
@@ -23,6 +25,7 @@ export class JoinedTables {
     this.#titles = titles
     this.#names = namesOf(titles)
     this.#known = new Set(this.#names.filter((name) => name !== ''))
+    this.#lengths = new Set(titles.map(({ length }) => length))
     this.#warn = warningOnce(warn)
   }
 
@@ -55,7 +58,8 @@ export class JoinedTables {
   }
 
   #isTitle(cell: Cell | undefined): boolean {
-    return cell !== undefined && this.#known.has(cell.text.trim().toLowerCase())
+    const text = cell?.text.trim() ?? ''
+    return this.#lengths.has(text.length) && this.#known.has(text.toLowerCase())
   }
 
   #takeChangedHeader({ cells, line, startsFile }: Row): boolean {

@@ -11,13 +11,14 @@ import {
   nameLike,
   orError,
   type Parser,
+  type Part,
   type Warn,
   warningOnce,
 } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
 import type { FormOption, RecordForm } from './form.ts'
 import { JoinedTables } from './joined-tables.ts'
-import { cellConverter, checkedDigits, type ColumnType } from './table-cells.ts'
+import { type CellConverter, cellConverter, checkedDigits, type ColumnType } from './table-cells.ts'
 import { TableEnd } from './table-end.ts'
 import { fromLine, isRule, type TableHead } from './table-head.ts'
 import { TimeColumn } from './time-column.ts'
@@ -28,6 +29,11 @@ export interface TableOptions {
   readonly schemaTypes: ReadonlyMap<string, ColumnType> | undefined
   readonly maxCharacters: number
   readonly warn: Warn
+  /**
+   * For a caller that only checks the table: a value that is certainly within this size is null.
+   * Building the values takes much of the time.
+   */
+  readonly maxOmittedBytes?: number | undefined
   /** Receives the names of the fields, before the first record. */
   readonly onColumns?: (names: readonly string[]) => void
 }
@@ -108,24 +114,47 @@ function rowConverter(
     const [opening, following] = ['{', ','].map((mark) =>
       [mark, JSON.stringify(name), ':'].join(''),
     )
-    return { opening: opening!, following: following!, convert }
+    return { opening: opening!, following: following!, convert, isText: type.kind === 'text' }
   })
+  const valueOf = valueBuilder(columns, options.maxOmittedBytes)
   return (cells, line) => {
     if (cells.length !== names.length) checkWidth(cells, head)
+    const value = valueOf(cells)
+    const key = keyAt === undefined ? '' : checkedDigits(cells[keyAt]!.text, fields[keyAt]!)
+    const timestamp = times?.recordTime(cells[timeAt!]!.text)
+    return { line, key: key === '' ? null : { text: key }, value, timestamp }
+  }
+}
+
+interface Column {
+  /** The JSON before the column's value, as the first member and as a later one. */
+  readonly opening: string
+  readonly following: string
+  readonly convert: CellConverter
+  readonly isText: boolean
+}
+
+function valueBuilder(
+  columns: readonly Column[],
+  maxOmittedBytes = 0,
+): (cells: readonly Cell[]) => Part {
+  // An empty cell can become null, and a character can become an escape of six bytes.
+  const fixedBytes = columns.reduce((sum, { opening }) => sum + Buffer.byteLength(opening) + 5, 0)
+  const isOmitted = (cells: readonly Cell[]): boolean =>
+    cells.reduce((sum, { text }) => sum + 6 * text.length, fixedBytes) < maxOmittedBytes
+  const checked = [...columns.keys()].filter((i) => !columns[i]!.isText)
+  return (cells) => {
+    if (maxOmittedBytes > 0 && isOmitted(cells)) {
+      for (const i of checked) columns[i]!.convert(cells[i]!.text)
+      return null
+    }
     let members = ''
     for (let i = 0; i < columns.length; i++) {
       const { opening, following, convert } = columns[i]!
       const json = convert(cells[i]!.text)
       if (json !== undefined) members = (members === '' ? opening : members + following) + json
     }
-    const key = keyAt === undefined ? '' : checkedDigits(cells[keyAt]!.text, fields[keyAt]!)
-    const timestamp = times?.recordTime(cells[timeAt!]!.text)
-    return {
-      line,
-      key: key === '' ? null : { text: key },
-      value: { json: `${members || '{'}}` },
-      timestamp,
-    }
+    return { json: `${members || '{'}}` }
   }
 }
 

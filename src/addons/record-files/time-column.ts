@@ -40,6 +40,9 @@ export class TimeColumn {
   /** Reads a record's timestamp. Throws ImportFormatError. */
   recordTime(written: string | undefined): RecordTime {
     const text = written?.trim() ?? ''
+    // Most times are in ISO 8601, and need none of the other patterns.
+    const plain = parseInstant(text, 3)
+    if (typeof plain === 'number' && plain >= 0) return { timestamp: plain, isRelative: false }
     if (text === '' || isNullMarker(text)) {
       throw new ImportFormatError(
         'the timestamp field has no value. Fill it in, or choose no timestamp field',

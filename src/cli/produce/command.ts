@@ -158,17 +158,12 @@ export async function produce(context: CommandContext, words: readonly string[])
           generatedRecords(context, generation, writers!, keys),
           generatedPreview(generation),
         )
+      const reading = { encoders, lookUpSizeLimit, outcome }
       const read = (from: CommandContext, deferred = new DeferredStop(from)): Batches =>
         form
-          ? fileRecords(from, form, { encoders, lookUpSizeLimit, stop: deferred, outcome })
-          : lineRecords(from, options, { encoders, lookUpSizeLimit })
-      const unchecked = form && previewContext(context)
-      if (unchecked)
-        await checkFile(context, read(unchecked), {
-          limits: await lookUpLimits(),
-          applyOptions,
-          outcome,
-        })
+          ? fileRecords(from, form, { ...reading, stop: deferred })
+          : lineRecords(from, options, reading)
+      if (form) await checkFile(context, form, { ...reading, lookUpLimits, applyOptions })
       const again = previewContext(context)
       if (form || !context.isInteractive) return send(read(context, stop), again && read(again))
       context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)

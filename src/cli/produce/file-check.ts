@@ -2,26 +2,39 @@
 // would be sent twice when the user has corrected the file or the options.
 import { printableLines } from '../../../base/printable.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
+import type { RecordForm } from '../../addons/record-files/form.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import type { ReadOutcome } from './file-input.ts'
-import type { InputRecord } from './sender.ts'
+import { DeferredStop } from './deferred-stop.ts'
+import { type FileInputOptions, fileRecords, type ReadOutcome } from './file-input.ts'
+import { previewContext } from './old-timestamps.ts'
 import { type TopicLimits, violationOf } from './topic-limits.ts'
 
 const PROGRESS_INTERVAL_MS = 2000
 
-interface CheckOptions {
-  readonly limits: TopicLimits
+interface CheckOptions extends Pick<FileInputOptions, 'encoders' | 'lookUpSizeLimit'> {
+  readonly lookUpLimits: () => Promise<TopicLimits>
   readonly applyOptions: (record: ProducerRecord) => ProducerRecord
   readonly outcome: ReadOutcome
 }
 
-/** Rejects with StartFailure at the first record that could not be sent. */
+/**
+ * Rejects with StartFailure at the first record that could not be sent. Does nothing unless
+ * standard input is a file.
+ */
 export async function checkFile(
   context: CommandContext,
-  batches: AsyncIterable<Iterable<InputRecord>>,
-  { limits, applyOptions, outcome }: CheckOptions,
+  form: RecordForm,
+  options: CheckOptions,
 ): Promise<void> {
+  const preview = previewContext(context)
+  if (preview === undefined) return
+  const { applyOptions, outcome } = options
+  const limits = await options.lookUpLimits()
+  // The key is a cell too, so half of the limit leaves room for it.
+  const maxOmittedBytes = limits.maxBytes / 2
+  const stop = new DeferredStop(preview)
+  const batches = fileRecords(preview, form, { ...options, stop, maxOmittedBytes })
   const { clock } = context
   let count = 0
   let progressAt = clock.monotonic() + PROGRESS_INTERVAL_MS

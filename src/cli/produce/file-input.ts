@@ -23,11 +23,13 @@ import { timedChunks } from './slow-input.ts'
 
 const WAITING_NOTICE_MS = 3000
 
-interface FileInputOptions {
+export interface FileInputOptions {
   readonly encoders: Encoders
   readonly lookUpSizeLimit: () => Promise<number>
   readonly stop: DeferredStop
   readonly outcome?: ReadOutcome
+  /** Lets a table without a schema omit its values up to this size, if they are only checked. */
+  readonly maxOmittedBytes?: number
 }
 
 /** The facts for the closing line, which the reader fills in. */
@@ -44,7 +46,7 @@ export interface ReadOutcome {
 export async function* fileRecords(
   context: CommandContext,
   form: RecordForm,
-  { encoders, lookUpSizeLimit, stop, outcome = {} }: FileInputOptions,
+  { encoders, lookUpSizeLimit, stop, outcome = {}, maxOmittedBytes }: FileInputOptions,
 ): AsyncGenerator<Iterable<InputRecord>> {
   let sizeLimit: number | undefined
   let bytesSinceRecord = 0
@@ -56,6 +58,7 @@ export async function* fileRecords(
     formats:
       form.format === 'avro' ? await import('../../addons/registry/bundled-formats.ts') : undefined,
     schemaTypes: form.format === 'table' ? encoders.writers?.value?.columnTypes?.() : undefined,
+    maxOmittedBytes: encoders.writers?.value === undefined ? maxOmittedBytes : undefined,
     maxCharacters: MAX_LINE_BYTES,
     maxRecordBytes: () => sizeLimit ?? Infinity,
     onColumns: (names) => (outcome.columns = names),

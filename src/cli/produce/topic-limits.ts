@@ -10,6 +10,7 @@ import { PeerError } from '../../net/peer.ts'
 /** A limit that is unknown is Infinity. */
 export interface TopicLimits {
   readonly maxBytes: number
+  readonly partitions: number
   readonly isCompacted: boolean
   readonly maxFutureMs: number
   readonly maxPastMs: number
@@ -30,7 +31,8 @@ const KEYS = {
   'message.timestamp.before.max.ms': 'log.message.timestamp.before.max.ms',
 } as const
 
-type Setting = (key: keyof typeof KEYS) => string | null | undefined
+type Key = keyof typeof KEYS | 'partitions'
+type Setting = (key: Key) => string | number | null | undefined
 
 export function sizeAdvice(value: Uint8Array | null): string {
   return `The record exceeds the topic's max.message.bytes${innerArrayAdvice(value)}.`
@@ -43,13 +45,14 @@ export async function topicLimitsOf(
   compression: CompressionType,
 ): Promise<TopicLimits> {
   const setting = await settingsOf(client, topic)
-  const limit = (key: keyof typeof KEYS, applies: boolean): number =>
+  const limit = (key: Key, applies: boolean): number =>
     applies ? Number(setting(key) ?? Infinity) : Infinity
   const keepsTimes = setting('message.timestamp.type') !== 'LogAppendTime'
   return {
     // The limit applies after compression.
     maxBytes: limit('max.message.bytes', compression === 'none'),
-    isCompacted: setting('cleanup.policy')?.includes('compact') === true,
+    partitions: limit('partitions', true),
+    isCompacted: String(setting('cleanup.policy')).includes('compact'),
     maxFutureMs: limit('message.timestamp.after.max.ms', keepsTimes),
     maxPastMs: limit('message.timestamp.before.max.ms', keepsTimes),
   }
@@ -63,6 +66,12 @@ export function violationOf(
 ): string | undefined {
   const { key, value, timestamp } = record
   if (limits.isCompacted && key === null) return `The record has no key. ${KEY_ADVICE}`
+  if ((record.partition ?? 0) >= limits.partitions) {
+    return (
+      `The topic has no partition ${record.partition}. Add partitions with 'samsa topics alter', ` +
+      'or pass --partition auto to partition by key.'
+    )
+  }
   if (timestamp - nowMs > limits.maxFutureMs || nowMs - timestamp > limits.maxPastMs) {
     const when = timestamp > nowMs ? 'future' : 'past'
     return `The timestamp ${timestamp} is too far in the ${when}. ${TIMESTAMP_ADVICE}`
@@ -76,10 +85,13 @@ export function violationOf(
 async function settingsOf(client: Client, topic: string): Promise<Setting> {
   try {
     const [found] = await describeTopicConfigs(client, [topic], Object.keys(KEYS))
-    if (found!.errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION)
-      return (key) => found!.configs.find(({ name }) => name === key)?.value
-    const defaults = await brokerConfigOf(client, Object.values(KEYS))
-    return (key) => defaults.get(KEYS[key])
+    if (found!.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) {
+      const defaults = await brokerConfigOf(client, [...Object.values(KEYS), 'num.partitions'])
+      return (key) => defaults.get(key === 'partitions' ? 'num.partitions' : KEYS[key])
+    }
+    const partitions = (await client.metadata([topic])).topics[0]?.partitions.length || undefined
+    return (key) =>
+      key === 'partitions' ? partitions : found!.configs.find(({ name }) => name === key)?.value
   } catch (error) {
     // The producer waits for a broker that is unavailable, and reports it.
     if (error instanceof PeerError || error instanceof ClientError) return () => undefined

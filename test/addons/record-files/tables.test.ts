@@ -112,6 +112,7 @@ test.each<[string, RecordForm?]>([
 test.each<[string, RecordForm?]>([
   ['Report,2024\na,b\nx,1\ny,2'],
   ['a,b\n,kg\nx,1\ny,2'],
+  ['a,b\n,$\nx,1\ny,2'],
   ['Site,Height,Zone\nNorth,12,UTC\na,b\nx,1\ny,2\n'],
   ['Name,Count\nx,1\ny,2', { columns: ['a', 'b'] }],
   ['a b\nx 1\ny 2'],

@@ -76,3 +76,15 @@ test('rejects a line of --json with too many values before parsing it', async ()
     /over 1100000 values.*\n1 record sent/,
   )
 })
+
+test.each(['t', 'missing'])(
+  'sends nothing to %s if a later record has no partition there',
+  async (topic) => {
+    const command = `produce ${topic} --format records`
+    const content = 'value,partition\na,0\nb,7\n'
+    expect((await runWithFile(command, content)).error).toMatch(
+      /^Nothing was sent. Line 3: .*--partition auto/,
+    )
+    expect((await runWithFile(`${command} --partition auto`, content)).code).toBe(0)
+  },
+)
