@@ -3,7 +3,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { type CompressionType, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/index.ts'
 import { innerArrayAdvice } from '../../addons/record-files/inner-array.ts'
 import { brokerConfigOf } from '../../addons/seed/broker-config.ts'
-import { type Client, ClientError, type ProducerRecord } from '../../client/index.ts'
+import { type Client, ClientError, KafkaError, type ProducerRecord } from '../../client/index.ts'
 import { describeTopicConfigs } from '../../client/configs.ts'
 import { PeerError } from '../../net/peer.ts'
 
@@ -93,8 +93,9 @@ async function settingsOf(client: Client, topic: string): Promise<Setting> {
     return (key) =>
       key === 'partitions' ? partitions : found!.configs.find(({ name }) => name === key)?.value
   } catch (error) {
-    // The producer waits for a broker that is unavailable, and reports it.
-    if (error instanceof PeerError || error instanceof ClientError) return () => undefined
+    // The producer waits for an unavailable broker and reports it, and needs no right to describe.
+    if ([PeerError, ClientError, KafkaError].some((kind) => error instanceof kind))
+      return () => undefined
     throw error
   }
 }

@@ -69,7 +69,8 @@ async function resultOf(read: (records: object[], notices: string[]) => Promise<
   }
   const text = (bytes) => bytes && Buffer.from(bytes).toString()
   return {
-    notices: notices.map(normalized),
+    // Only the console names the columns in a notice.
+    notices: notices.filter((notice) => !notice.startsWith('Columns: ')).map(normalized),
     records: records.map(({ key, value, headers = [], partition = null, timestamp = 0 }) => {
       const pairs = headers.map((header) => [header.key, text(header.value)])
       return { key: text(key), value: text(value), headers: pairs, partition, timestamp }
