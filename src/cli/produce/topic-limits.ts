@@ -68,7 +68,7 @@ export function violationOf(
   if (limits.isCompacted && key === null) return `The record has no key. ${KEY_ADVICE}`
   if ((record.partition ?? 0) >= limits.partitions) {
     return (
-      `The topic has no partition ${record.partition}. Add partitions with 'samsa topics alter', ` +
+      `The topic has no partition ${record.partition}. Add partitions to it, ` +
       'or pass --partition auto to partition by key.'
     )
   }
