@@ -218,6 +218,24 @@ test('reads a burst while Kafka is down, because its MQTT broker may not queue i
 })
 
 test.each([
+  { room: 1500, connections: 3 },
+  { room: Infinity, connections: 1 },
+])('gets all of a burst, in order, if $room messages fit into the socket', async (one) => {
+  const { bench, mqtt, said, texts } = await start(['a => t'], (own) =>
+    Object.assign(own, { five: 'speaks', newSocketRoom: one.room }),
+  )
+  await until(bench, () => said.length > 0)
+  const values = Array.from({ length: 3500 }, (_, i) => `${i}`)
+  for (const value of values.slice(0, -1)) mqtt.publish('a', value)
+  mqtt.socketRoom = Infinity
+  mqtt.publish('a', values.at(-1))
+  await passing(bench, (await clientOf(bench)).sleep(30_000))
+  expect((await texts('t')).map(({ value }) => value)).toEqual(values)
+  expect(mqtt.levels).toHaveLength(one.connections)
+  expect(said.join()).not.toContain('Cannot reach')
+})
+
+test.each([
   [2, 1, 'rejected the connection: the client id is not valid.'],
   [0, 128, 'rejected the subscription to a.'],
   [0, 0, 'grants only QoS 0 for a, so messages could be lost. Allow QoS 1 there.'],

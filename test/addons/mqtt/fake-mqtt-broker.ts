@@ -27,6 +27,10 @@ export class FakeMqttBroker {
   sendsCopies = false
   /** The number of messages in flight. UNSUBSCRIBE discards the others, as MQTT allows. */
   window = Infinity
+  /** The number of further messages that reach the socket. The others only count as sent. */
+  socketRoom = Infinity
+  /** The value of `socketRoom` for each new connection. */
+  newSocketRoom = Infinity
   returnCode = 0
   granted = 1
   /** The messages that the client has published, as `topic payload`. */
@@ -162,6 +166,7 @@ export class FakeMqttBroker {
       if (returnCode !== 0) return
       this.cut()
       this.#link = link
+      this.socketRoom = this.newSocketRoom
       if (this.#hasSession)
         for (const message of this.waiting.slice(0, this.window)) this.#send(message, true)
       this.#hasSession = true
@@ -202,6 +207,7 @@ export class FakeMqttBroker {
   }
 
   #send(message: (typeof this.waiting)[number], dup: boolean): void {
-    if (!this.isFrozen) this.#link!.send({ cmd: 'publish', ...message, qos: 1, dup })
+    if (!this.isFrozen && this.socketRoom-- > 0)
+      this.#link!.send({ cmd: 'publish', ...message, qos: 1, dup })
   }
 }

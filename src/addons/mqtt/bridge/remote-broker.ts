@@ -23,6 +23,7 @@ import type { RetainedImports } from './retained-imports.ts'
 import { RetainedRepeats } from './retained-repeats.ts'
 import { isShared, withoutShare } from '../protocol/topic-filter.ts'
 import { VersionChoice } from './version-choice.ts'
+import { WithheldMessages } from './withheld-messages.ts'
 import { WebSocketClient, type WebSocketClientOptions } from '../protocol/web-socket.ts'
 
 export interface RemoteBrokerOptions {
@@ -152,6 +153,9 @@ export class RemoteBroker {
   #retainedRepeats: RetainedRepeats
   #oldSubscriptions!: OldSubscriptions
   #copies!: MessageCopies
+  #withheld!: WithheldMessages
+  /** True while the bridge ends a working connection, to make the broker resend its messages. */
+  #isRenewing = false
   readonly #versionChoice: VersionChoice
 
   constructor(options: RemoteBrokerOptions) {
@@ -238,13 +242,15 @@ export class RemoteBroker {
     })
     this.#link = link
     this.#pendingPings = 0
+    this.#isRenewing = false
+    this.#withheld = new WithheldMessages()
     this.#copies = new MessageCopies(filters, clock)
     this.#oldSubscriptions = new OldSubscriptions({
       clock,
       link,
       filters,
       removedFilters: this.#options.removedFilters,
-      isBusy: () => forwarder.traffic().waiting > 0,
+      isBusy: () => this.#isRenewing || forwarder.traffic().waiting > 0,
       drained: () => this.#options.imports.complete(),
       removed: (filter) => {
         this.#copies.unsubscribed(filter)
@@ -289,7 +295,9 @@ export class RemoteBroker {
     const link = this.#link!
     switch (packet.cmd) {
       case 'publish':
+        this.#withheld.note(packet)
         if (this.#closing !== undefined) this.#takeWhileClosing(packet, this.#closing)
+        else if (this.#isRenewing || this.#withheld.hasGap) this.#renew()
         else this.#onPublish(packet)
         break
       case 'puback':
@@ -373,6 +381,19 @@ export class RemoteBroker {
       )
     else if (!this.#versionChoice.accepted()) this.#reconnect()
     else this.#onAccepted(sessionPresent, properties)
+  }
+
+  /** Acknowledges the messages so far, and reconnects without reporting a lost connection. */
+  #renew(): void {
+    if (this.#isRenewing) return
+    this.#isRenewing = true
+    const link = this.#link!
+    this.#intake!.drain(() => {
+      // Closing a socket with unread data would discard the acknowledgements.
+      link.resume()
+      link.send({ cmd: 'disconnect', reasonCode: 0 })
+      link.end()
+    })
   }
 
   /** Reconnects with another protocol version, without reporting a lost connection. */
@@ -477,7 +498,8 @@ export class RemoteBroker {
     if (isConnected || wasPaused) this.#ping()
     this.#alarm?.cancel()
     this.#alarm = clock.at(clock.monotonic() + intervalMs, () => {
-      if (link.receivedBytes > received || wasPaused) {
+      if (!this.#intake!.isPaused() && this.#withheld.mayHaveTail()) this.#renew()
+      if (link.receivedBytes > received || wasPaused || this.#isRenewing) {
         if (silentMs > 0) log.responding()
         if (clock.monotonic() - this.#acceptedAt >= SHORT_CONNECTION_MS) log.stable()
         return this.#watchKeepAlive()
@@ -504,6 +526,10 @@ export class RemoteBroker {
     if (this.#state === 'closed') return
     if (this.#closing !== undefined) return this.#closing.done()
     this.#alarm?.cancel()
+    if (this.#isRenewing) {
+      this.#shortConnections = 0
+      return this.#connect()
+    }
     const advice = this.#certificateAdvice(reason)
     if (this.#state === 'awaiting CONNACK') this.#versionChoice.receivedNoResponse()
     this.#state = 'waiting'

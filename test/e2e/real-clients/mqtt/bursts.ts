@@ -9,6 +9,8 @@ import { startBehindMosquitto } from './parts.ts'
 const BURSTS = 10
 const MESSAGES = 50_000
 const PAUSE_MS = 5000
+/** The figure in docs/add-ons/mqtt.md. */
+const MAX_MEGABYTES = 300
 /** How many times to poll, twice a second, for a burst to reach Kafka. */
 const LOOKS = 60
 
@@ -41,4 +43,5 @@ export async function bursts(trial: Trial): Promise<void> {
   }
   trial.figure('MB of the idle bridge', Math.round(idle))
   trial.figure('MB of the bridge at its peak', Math.round(peak))
+  trial.expect(`the bridge needs less than ${MAX_MEGABYTES} MB`, peak < MAX_MEGABYTES, peak)
 }
