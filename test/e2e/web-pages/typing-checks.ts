@@ -46,9 +46,10 @@ export const TYPING_CHECKS: Readonly<Record<string, Check>> = {
     const { page } = visitor
     await visitor.open('/groups?group=both')
     await visitor.button('Reset offsets')
+    const topic = page.getByRole('combobox', { name: 'Topic' })
+    await topic.fill('orders')
     // Select partition 1, which the topic that is typed next does not have.
     await page.getByRole('dialog').locator('select').first().selectOption('1')
-    const topic = page.getByRole('combobox', { name: 'Topic' })
     await typeSlowly(visitor, topic, 'group', ['pay', 'ments'])
     assert.equal(await topic.inputValue(), 'payments')
     await visitor.button('Reset 1 partition of payments')
