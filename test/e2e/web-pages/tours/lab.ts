@@ -36,12 +36,12 @@ export async function labTour({ start, visit }: Setting): Promise<void> {
 async function followLesson(visitor: Visitor): Promise<void> {
   const { page } = visitor
   await ready(page)
+  await speedUp(page)
   await page.fill('[name="value"]', 'coffee')
   await visitor.button('Write')
   await page.locator('.cell.committed').getByText('coffee').first().waitFor()
   await doubleClick(page.getByRole('button', { name: 'Next step' }))
   await page.locator('.lesson[data-step="1"][data-done="false"] h2:focus').waitFor()
-  await speedUp(page)
   await visitor.button('Show me')
   await page.locator('.lesson[data-step="1"][data-done="true"]').waitFor()
   await pause(page)
@@ -72,6 +72,7 @@ async function pressShortcuts(visitor: Visitor): Promise<void> {
   }
   await visitor.open('/?lesson=07&step=2')
   await ready(page)
+  await speedUp(page)
   await press('n', '.lesson[data-done="true"]')
   await page.locator('[data-playing="false"]').waitFor()
   await press('n', '.lesson[data-step="2"]')
