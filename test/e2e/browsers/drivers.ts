@@ -63,7 +63,7 @@ export const DRIVERS: Record<string, (home: string, logFile: string) => Promise<
     const call = async (method: string, route: string, parameters?: object) => {
       const body = method === 'POST' ? JSON.stringify(parameters) : undefined
       const response = await fetch(`http://127.0.0.1:${port}/${route}`, { method, body })
-      const { value } = await response.json()
+      const { value } = JSON.parse(await response.text())
       if (!response.ok) throw new Error(`${value.error}: ${value.message}`)
       return value
     }
