@@ -7,6 +7,7 @@ const LOSSES: ReadonlyMap<string, string> = new Map([
   ['__share_group_state', 'the progress of all share groups'],
   ['_schemas', 'all schemas of the schema registry, without which records cannot be decoded'],
   ['__mqtt_sessions', 'the persistent sessions of MQTT clients, with their subscriptions'],
+  ['__mqtt_bridges', 'the routes that each MQTT bridge has applied'],
   ['mqtt-retained', 'all retained MQTT messages'],
 ])
 

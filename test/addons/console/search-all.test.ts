@@ -4,7 +4,11 @@ import type { SearchAllLine, TopicRow } from '../../../src/addons/console/contra
 import { traceIdOf } from '../../../src/addons/console/page/records/trace-id.ts'
 import { searchAll } from '../../../src/addons/console/search-all.ts'
 import { lossWarning } from '../../../src/addons/console/own-topics.ts'
-import { RETAINED_TOPIC, SESSIONS_TOPIC } from '../../../src/addons/mqtt/own-topics.ts'
+import {
+  BRIDGES_TOPIC,
+  RETAINED_TOPIC,
+  SESSIONS_TOPIC,
+} from '../../../src/addons/mqtt/own-topics.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
 
 async function shop() {
@@ -76,7 +80,7 @@ test('reads the trace ID of a valid traceparent only', () => {
 
 test("hides the add-ons' topics from the list and the search, but not a changelog", async () => {
   const bench = await ConsoleHarness.start()
-  const own = ['_schemas', SESSIONS_TOPIC, RETAINED_TOPIC]
+  const own = ['_schemas', BRIDGES_TOPIC, SESSIONS_TOPIC, RETAINED_TOPIC]
   for (const topic of [...own, 'app-counts-changelog']) {
     await bench.create(topic, 1)
     await bench.produce(topic, [record('found')])
