@@ -193,7 +193,9 @@ export class Forwarder {
     const { value, timestamp, ...written } = record
     const position: RecordPosition = { ...written, writtenAt: Math.max(now, timestamp) }
     const publisher = headerText(headers, PUBLISHER_HEADER)
-    return { topic, qos, headers, payload: value ?? payload, timestamp, position, publisher }
+    const kafkaTopic = this.isDeadLetterTopic(written.topic) ? written.topic : undefined
+    const content = { topic, qos, headers, payload: value ?? payload, timestamp }
+    return { ...content, position, publisher, kafkaTopic }
   }
 
   /**

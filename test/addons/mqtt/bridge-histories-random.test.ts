@@ -30,10 +30,19 @@ test.each(seedsOf(1, 48, 8))('the bridge loses and invents nothing, with seed %i
   const values = new Map(SOURCES.map((topic) => [topic, [] as string[]]))
   /** For each outbound route that has ever run, the number of records that it has passed. */
   const positions = new Map<string, number>()
-  let lastTopics: string[] | undefined
+  let lastRoutes: { level: string; topic: string; retain: boolean }[] | undefined
   const expected: string[] = []
   function publishExpected() {
-    const topics = history.active('out').map(({ topic }) => topic)
+    const routes = history.active('out')
+    const lastTopics = lastRoutes?.map(({ topic }) => topic)
+    const has = (some, route) =>
+      some.some(({ level, topic }) => level === route.level && topic === route.topic)
+    // A route that another one replaces does not repeat that route's records when it returns.
+    for (const old of lastRoutes ?? []) {
+      const isEdit = routes.some((one) => one.topic === old.topic && !has(lastRoutes, one))
+      if (isEdit && !old.retain && !routes.some((one) => has([old], one) && !one.retain))
+        positions.delete(`${old.level} ${old.topic} false`)
+    }
     for (const { level, topic, retain } of history.active('out')) {
       const [name, all] = [`${level} ${topic} ${retain}`, values.get(topic)!]
       const own = [name, `${level} ${topic} true`].flatMap((one) => positions.get(one) ?? [])
@@ -42,8 +51,8 @@ test.each(seedsOf(1, 48, 8))('the bridge loses and invents nothing, with seed %i
       expected.push(...all.slice(from).map((value) => `${level}/d ${value}`))
       positions.set(name, all.length)
     }
-    for (const topic of topics) positions.set(topic, values.get(topic)!.length)
-    lastTopics = topics
+    for (const { topic } of routes) positions.set(topic, values.get(topic)!.length)
+    lastRoutes = routes
   }
 
   const routesOf = (level) =>

@@ -218,8 +218,9 @@ test('reads a burst while Kafka is down, because its MQTT broker may not queue i
 })
 
 test.each([
-  { room: 1500, connections: 3 },
-  { room: Infinity, connections: 1 },
+  { room: 1500, hasLater: true, connections: 3 },
+  { room: 1500, hasLater: false, connections: 3 },
+  { room: Infinity, hasLater: true, connections: 2 },
 ])('gets all of a burst, in order, if $room messages fit into the socket', async (one) => {
   const { bench, mqtt, said, texts } = await start(['a => t'], (own) =>
     Object.assign(own, { five: 'speaks', newSocketRoom: one.room }),
@@ -227,12 +228,12 @@ test.each([
   await until(bench, () => said.length > 0)
   const values = Array.from({ length: 3500 }, (_, i) => `${i}`)
   for (const value of values.slice(0, -1)) mqtt.publish('a', value)
-  mqtt.socketRoom = Infinity
+  if (one.hasLater) mqtt.socketRoom = Infinity
   mqtt.publish('a', values.at(-1))
-  await passing(bench, (await clientOf(bench)).sleep(30_000))
+  await passing(bench, (await clientOf(bench)).sleep(40_000))
   expect((await texts('t')).map(({ value }) => value)).toEqual(values)
   expect(mqtt.levels).toHaveLength(one.connections)
-  expect(said.join()).not.toContain('Cannot reach')
+  expect(said.filter((line) => /Cannot reach|Connected/.test(line))).toHaveLength(1)
 })
 
 test.each([

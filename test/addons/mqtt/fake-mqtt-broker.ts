@@ -198,6 +198,7 @@ export class FakeMqttBroker {
       if (granted.includes(0)) this.waiting.splice(this.window)
       link.send({ cmd: 'unsuback', messageId: packet.messageId!, granted })
     } else if (packet.cmd === 'pingreq') link.send({ cmd: 'pingresp' })
+    else if (packet.cmd === 'disconnect') link.end()
     else if (packet.cmd === 'puback') {
       // The client must acknowledge messages in the order they were sent, or ordering is lost.
       if (this.waiting[0]?.messageId !== packet.messageId) throw new Error('out of order')

@@ -177,3 +177,25 @@ test("replacing a route's retained message requires WRITE on its Kafka topic", a
   await pass(500)
   expect(ann.messages).toEqual(['phones/a/config right'])
 })
+
+test('a dead letter has the ACLs of its topic, and cannot pose as a command', async () => {
+  const routes = ['t/+ => temps value=$.t', 'cmd/{key} <= commands']
+  const permissionsOf = ({ name }) => ({
+    mayWrite: (topic) => topic !== 'commands',
+    mayRead: (topic) => name === 'ann' || topic !== 'dead',
+    mayCreate: () => true,
+  })
+  const { device, pass } = await start(routes, undefined, { ...guard, permissionsOf })
+  async function reader(name, id) {
+    const one = await device().connect(id, login(name))
+    await one.subscribe('#')
+    return one
+  }
+  const live = [await reader('ann', 'a1'), await reader('bob', 'b1')]
+  for (const topic of ['t/a', 'cmd/door', 'chat']) live[1].publish(topic, 'x', 1, true)
+  await pass(1500)
+  const later = [await reader('ann', 'a2'), await reader('bob', 'b2')]
+  await pass(500)
+  for (const readers of [live, later])
+    expect(readers.map(({ messages }) => messages)).toEqual([['chat x'], []])
+})

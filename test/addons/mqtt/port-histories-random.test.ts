@@ -49,10 +49,15 @@ test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i',
   const known = new Map<string, { level: string; topic: string; waiting: (() => void)[] }>()
   let running = new Set<string>()
   function applyRoutes() {
-    running = new Set()
+    const before = running
+    running = new Set(history.active('out').map(({ level, topic }) => `${level} ${topic}`))
+    // A route that another one replaces does not repeat that route's records when it returns.
+    const added = [...running].filter((name) => !before.has(name)).map((name) => name.split(' ')[1])
+    for (const name of before) {
+      if (!running.has(name) && added.includes(name.split(' ')[1])) known.delete(name)
+    }
     for (const { level, topic } of history.active('out')) {
       const name = `${level} ${topic}`
-      running.add(name)
       for (const owe of known.get(name)?.waiting ?? []) owe()
       known.set(name, { level, topic, waiting: [] })
     }

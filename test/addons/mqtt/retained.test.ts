@@ -231,6 +231,20 @@ test.each(['typo/{key} <= limits retain', 'temp/{key} <= limits'])(
   },
 )
 
+test('a route that returns does not retain its earlier records again', async () => {
+  const on = await start(['cfg/{key} <= cfg retain'])
+  await on.write('cfg', ['a old'])
+  await on.pass(1500)
+  const one = await on.device().connect('one')
+  one.publish('cfg/a', 'newer', 1, true)
+  await one.packet('puback')
+  const without = await on.restart(on.port, 'stop', undefined, ['# => all'])
+  await on.write('cfg', ['b meanwhile'])
+  await on.restart(without)
+  await on.pass(500)
+  expect(await served(on)).toEqual(['cfg/a newer', 'cfg/b meanwhile'])
+})
+
 test('a new route does not delay the start if the earlier records were deleted', async () => {
   const on = await start(['typo/{key} <= limits retain'])
   await on.write('limits', ['hall 1'])

@@ -38,13 +38,24 @@ test.each(['cmd/d7', '$share/g/cmd/d7'])(
     const { write, visit, restart } = await withQueuedCommand(filter)
     expect(await restart('# => mqtt')).toEqual([])
     await write('commands', ['d7 meanwhile'])
-    expect(await visit('late', false, '#')).toEqual([])
+    expect(await visit('late', false, '#', '$share/late/#')).toEqual([])
     expect(await visit('d7', false)).toEqual(['cmd/d7 queued'])
     expect(await restart(COMMANDS)).toEqual([])
     expect(await visit('d7', false)).toEqual(['cmd/d7 meanwhile'])
     expect(await visit('late', false)).toEqual([])
   },
 )
+
+test('undoing an edit does not repeat what the edited route has delivered', async () => {
+  const { write, visit, restart } = await withQueuedCommand('#')
+  await restart('v2/{key} <= commands')
+  await write('commands', ['d7 meanwhile'])
+  await restart(COMMANDS)
+  await write('commands', ['d7 later'])
+  await restart(COMMANDS)
+  const messages = await visit('d7', false)
+  expect(messages.toSorted()).toEqual(['cmd/d7 later', 'cmd/d7 queued', 'v2/d7 meanwhile'])
+})
 
 test('warns if an ACL discards queued messages at the start', async () => {
   const permissions = { ...ALL_PERMISSIONS }
@@ -127,21 +138,24 @@ test('a bridge with the default ID refuses the group of another MQTT broker', as
   for (const one of [world.mqtt, other]) expect(one.published).toEqual(['cmd/d7 1', 'cmd/d7 2'])
 })
 
-test('of two bridges whose MQTT brokers have one address, the later one stops', async () => {
+test.each([
+  { port: 1884, errors: [expect.stringMatching(/Another running bridge.*--client-id/)] },
+  { port: 1883, errors: [] },
+])('of two bridges for localhost:1883, one that reaches $port', async ({ port, errors }) => {
   const world = await prepareBridge()
   const { clock, network } = world.harness
   await FakeMqttBroker.start(clock, network, 1884)
-  const connect = (_, ...rest) => network.connect({ host: 'localhost', port: 1884 }, ...rest)
+  const connect = (_, ...rest) => network.connect({ host: 'localhost', port }, ...rest)
   world.start([COMMANDS], { isDefaultId: true })
   await world.pass(1100)
   world.start([COMMANDS], { isDefaultId: true, network: { connect } })
-  for (const value of ['1', '2', '3', '4']) {
-    await world.pass(1000)
-    await world.command('d7', value)
+  for (let value = 0; value < 10; value++) {
+    await world.pass(3000)
+    await world.command('d7', `${value}`)
   }
-  expect(world.lines.filter(({ level }) => level === 'error')).toMatchObject([
-    { text: expect.stringMatching(/Another running bridge.*--client-id/) },
-  ])
+  expect(world.lines.filter(({ level }) => level === 'error').map(({ text }) => text)).toEqual(
+    errors,
+  )
 })
 
 test('a bridge that may not save its routes says so once, and works', async () => {

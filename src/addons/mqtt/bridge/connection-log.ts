@@ -16,6 +16,8 @@ export class ConnectionLog {
   readonly #options: ConnectionLogOptions
   readonly #broker: string
   readonly #inputs: string
+  /** A connection that the bridge replaces by itself is no news. */
+  #isConnected = false
 
   constructor(options: ConnectionLogOptions) {
     this.#options = options
@@ -26,10 +28,13 @@ export class ConnectionLog {
   connected(version: string): void {
     const { stalls, log } = this.#options
     stalls.resolve('connection')
+    if (this.#isConnected) return
+    this.#isConnected = true
     log('info', `Connected to the ${this.#broker}`, { version })
   }
 
   unreachable(reason: string): void {
+    this.#isConnected = false
     this.#options.stalls.warn(
       'connection',
       reason,
@@ -43,6 +48,7 @@ export class ConnectionLog {
   }
 
   idConflict(reason: string): void {
+    this.#isConnected = false
     const { stalls, clientId } = this.#options
     stalls.warn(
       'client id',

@@ -15,6 +15,8 @@ type Commit = Pick<TopicPartitionOffset, 'offset' | 'metadata'>
 
 /** A predecessor that is still stopping commits once more. */
 const MAX_FOREIGN_COMMITS = 1
+/** Two bridges at one MQTT broker, as in a rolling update, disconnect each other sooner. */
+const UNDISTURBED_MS = 15_000
 
 export class GroupGuard {
   hasFailed = false
@@ -41,7 +43,8 @@ export class GroupGuard {
    * Checks offsets that this run has committed before. Two MQTT brokers can have one address, such
    * as localhost. The bridge that has started later gives way.
    */
-  checkRunning(commits: readonly Commit[]): void {
+  checkRunning(commits: readonly Commit[], connectedMs: number): void {
+    if (connectedMs < UNDISTURBED_MS) return
     const { groupId, run } = this.#options
     const isOlder = (one: Commit): boolean =>
       (readCommit(one)?.startedAt ?? Infinity) < run.startedAt

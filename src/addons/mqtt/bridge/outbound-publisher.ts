@@ -109,6 +109,7 @@ export class OutboundPublisher {
   /** The timer that keeps a new connection idle before a suspected poison message is sent. */
   #quietTimer: Alarm | undefined
   #sentAt = 0
+  #connectedAt = 0
   #commitWait: Wait | undefined
   #isStopping = false
   /** 'assigned' means that the start positions of the existing topics are not committed yet. */
@@ -150,6 +151,7 @@ export class OutboundPublisher {
     const { clock } = this.#options.client
     const use = (windowSize: number): void => {
       this.#link = link
+      this.#connectedAt = clock.monotonic()
       this.#window.reopen(windowSize)
       this.#sendUnsent()
     }
@@ -420,7 +422,7 @@ export class OutboundPublisher {
     const text = JSON.stringify([this.#readCount, ...places.values()])
     const isFirst = this.#state === 'assigned'
     if (text === this.#committed.text && !isOld && !isFirst) return
-    await this.#progress.commit([...places.values()])
+    await this.#progress.commit([...places.values()], this.#link ? now - this.#connectedAt : 0)
     this.#committed = { text, at: isOld ? now : this.#committed.at }
     if (!isFirst) return
     this.#state = 'committed'

@@ -71,11 +71,12 @@ export class ReadProgress {
   }
 
   /** Commits, and warns if that overwrites a reset. Kafka allows one in an empty group. */
-  async commit(places: readonly TopicPartitionOffset[]): Promise<void> {
+  async commit(places: readonly TopicPartitionOffset[], connectedMs: number): Promise<void> {
     const { client, consumer, groupId, positions, run, guard, warn } = this.#options
     const found = places.length === 0 ? [] : consumer.committed(places).catch(() => [])
     const before = await Promise.race([found, client.sleep(RESET_CHECK_MS).then(() => [])])
-    guard.checkRunning(before.filter((one) => this.#ownCommits.has(formatTopicPartition(one))))
+    const own = before.filter((one) => this.#ownCommits.has(formatTopicPartition(one)))
+    guard.checkRunning(own, connectedMs)
     if (guard.hasFailed) return
     const reset = before.find(
       (one) => !readCommit(one) && one.offset !== this.#committed.get(formatTopicPartition(one)),

@@ -295,7 +295,8 @@ export class RemoteBroker {
     const link = this.#link!
     switch (packet.cmd) {
       case 'publish':
-        this.#withheld.note(packet)
+        // In MQTT 3.1.1, the broker's window is too small to fill a socket.
+        if (link.version === 5) this.#withheld.note(packet)
         if (this.#closing !== undefined) this.#takeWhileClosing(packet, this.#closing)
         else if (this.#isRenewing || this.#withheld.hasGap) this.#renew()
         else this.#onPublish(packet)
@@ -389,10 +390,8 @@ export class RemoteBroker {
     this.#isRenewing = true
     const link = this.#link!
     this.#intake!.drain(() => {
-      // Closing a socket with unread data would discard the acknowledgements.
-      link.resume()
       link.send({ cmd: 'disconnect', reasonCode: 0 })
-      link.end()
+      link.awaitClose(KEEPALIVE_SECONDS * 1000)
     })
   }
 
@@ -487,7 +486,7 @@ export class RemoteBroker {
    * unless reading is paused. A SUBACK may take long, because it follows the queued messages.
    */
   #watchKeepAlive(silentMs = 0): void {
-    const { clock, log } = this.#options
+    const { clock, log, outbound, forwarder } = this.#options
     const link = this.#link!
     const halfKeepAliveMs = this.#keepAliveSeconds * 500
     const isConnected = this.#state === 'connected'
@@ -498,7 +497,9 @@ export class RemoteBroker {
     if (isConnected || wasPaused) this.#ping()
     this.#alarm?.cancel()
     this.#alarm = clock.at(clock.monotonic() + intervalMs, () => {
-      if (!this.#intake!.isPaused() && this.#withheld.mayHaveTail()) this.#renew()
+      // A new connection would repeat the outbound messages that are in flight.
+      const isIdle = !this.#intake!.isPaused() && outbound?.hasUnacknowledged() !== true
+      if (this.#withheld.mayHaveTail() && isIdle && forwarder.isIdle()) this.#renew()
       if (link.receivedBytes > received || wasPaused || this.#isRenewing) {
         if (silentMs > 0) log.responding()
         if (clock.monotonic() - this.#acceptedAt >= SHORT_CONNECTION_MS) log.stable()

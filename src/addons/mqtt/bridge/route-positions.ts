@@ -1,6 +1,7 @@
 // Gives each outbound route of the bridge its own position in a partition, so that an edit of the
 // routes neither skips a record nor publishes an old one:
-// - A route continues where it has stopped, even after runs without it.
+// - A route continues where it has stopped, even after runs without it, unless another route
+//   has replaced it.
 // - A new route with `retain` starts at the beginning, as do all routes at the first start.
 // - Any other new route takes over from the topic's routes of the last run, or starts at the end.
 import type { TopicPartition, TopicPartitionOffset } from '../../../client/index.ts'
@@ -15,19 +16,19 @@ const MAX_REMOVED_ROUTES = 50
 
 export class RoutePositions {
   readonly #hashes: ReadonlyMap<OutwardRoute, string>
-  /** The Kafka topics that the last run has published, if that is known. */
-  readonly #lastTopics: ReadonlySet<string> | undefined
+  /** The routes of the last run, if they are known. */
+  readonly #lastRoutes: readonly OutwardRoute[] | undefined
   /** The offsets at which this run starts, by partition name and route hash. */
   readonly #starts = new Map<string, ReadonlyMap<string, number>>()
 
   constructor(routes: readonly OutwardRoute[], lastRoutes: readonly OutwardRoute[] | undefined) {
     this.#hashes = new Map(routes.map((route) => [route, hashOf(route.name)]))
-    this.#lastTopics = lastRoutes && new Set(lastRoutes.map(({ kafkaTopic }) => kafkaTopic))
+    this.#lastRoutes = lastRoutes
   }
 
   /** Returns true if the last run had no route for a topic. */
   isNew(topic: string): boolean {
-    return this.#lastTopics?.has(topic) === false
+    return this.#lastRoutes?.some(({ kafkaTopic }) => kafkaTopic === topic) === false
   }
 
   /**
@@ -50,7 +51,8 @@ export class RoutePositions {
       const own = saved?.get(hash) ?? retaining
       return [hash, own === undefined ? startOf(route) : Math.max(own, retaining ?? 0)] as const
     })
-    const removed = [...(saved ?? [])].filter(([hash]) => current.every(([one]) => one !== hash))
+    const ended = new Set([...current.map(([hash]) => hash), ...this.#replacedIn(place.topic)])
+    const removed = [...(saved ?? [])].filter(([hash]) => !ended.has(hash))
     const starts = new Map([...current, ...removed.slice(0, MAX_REMOVED_ROUTES)])
     this.#starts.set(formatTopicPartition(place), starts)
     return current.reduce((lowest, [, start]) => Math.min(lowest, start), Infinity)
@@ -72,6 +74,18 @@ export class RoutePositions {
     for (const [, hash] of this.#routesOf(place.topic))
       positions.set(hash, Math.max(place.offset, positions.get(hash) ?? 0))
     return { ...place, metadata: metadataOf(place.offset, positions, run) }
+  }
+
+  /**
+   * Returns the hashes of the last run's routes for a topic, if a new route takes over from them.
+   */
+  #replacedIn(topic: string): string[] {
+    const last = this.#lastRoutes?.filter(({ kafkaTopic }) => kafkaTopic === topic) ?? []
+    const isNew = ([route]: [OutwardRoute, string]): boolean =>
+      last.every(({ mapping }) => mapping !== route.mapping)
+    if (!this.#routesOf(topic).some(isNew)) return []
+    // Without a position, a route with `retain` would start at the beginning.
+    return last.flatMap(({ name, retain }) => (retain ? [] : hashOf(name)))
   }
 
   #routesOf(topic: string): [OutwardRoute, string][] {

@@ -12,23 +12,22 @@ export class WithheldMessages {
   hasGap = false
   #lastId = 0
   #consecutive = 0
-  #resent = 0
-  #hasNews = false
+  /** The number of messages in this interval, and in the last two intervals that had any. */
+  #counts = [0, 0, 0]
 
-  note({ qos, messageId, dup }: Publish): void {
+  note({ qos, messageId }: Publish): void {
     if (qos === 0) return
     // A lower identifier is no gap, because brokers reuse them at different points.
     this.hasGap ||= this.#consecutive >= QUEUED_PACKETS && messageId > this.#lastId + 1
     this.#consecutive = messageId > this.#lastId + 1 ? 1 : this.#consecutive + 1
     this.#lastId = messageId
-    this.#resent = dup ? this.#resent + 1 : 0
-    this.#hasNews = true
+    this.#counts[0]!++
   }
 
-  /** Called at intervals. Returns true if a long resend has ended, and may have been cut short. */
+  /** Ends an interval. Returns true if a burst has ended, whose last messages may be missing. */
   mayHaveTail(): boolean {
-    const isQuiet = !this.#hasNews
-    this.#hasNews = false
-    return isQuiet && this.#resent >= QUEUED_PACKETS
+    const [now = 0, last = 0, before = 0] = this.#counts
+    if (now > 0) this.#counts = [0, now, last]
+    return now === 0 && last + before >= QUEUED_PACKETS
   }
 }

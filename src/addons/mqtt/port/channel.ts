@@ -17,6 +17,10 @@ export interface StoredChannel {
   readonly offsets: Offsets
   /** The end of the topic when the route was removed. */
   readonly until?: Offsets | undefined
+  /** True if another route of the topic was added at that time. */
+  readonly isReplaced?: true | undefined
+  /** The records that such a route has delivered instead, before this one returned. */
+  readonly skipped?: { readonly from: Offsets; readonly to?: Offsets | undefined } | undefined
 }
 
 export interface MappedRecord {
@@ -50,12 +54,14 @@ export class Channel {
    */
   isRemoved = false
   until: Offsets | undefined
+  isReplaced = false
   /** True if the position stood still in the last run, so subscriptions may start after it. */
   wasRemoved = false
   /** True while the records before the position still have to be retained. */
   needsReread = false
   readonly #options: ChannelOptions
   #isStarted = false
+  #skipped: StoredChannel['skipped']
 
   constructor(options: ChannelOptions) {
     this.#options = options
@@ -64,15 +70,23 @@ export class Channel {
     this.map = options.map
   }
 
-  restore({ offsets }: StoredChannel): void {
+  restore({ offsets, until, isReplaced, skipped }: StoredChannel): void {
     this.isNew = false
+    this.wasRemoved = until !== undefined
+    this.#skipped = skipped
+    if (this.isRemoved) {
+      this.until = until
+      this.isReplaced = isReplaced === true
+    } else if (isReplaced && until) this.#skipped = { from: until }
     for (const [partition, next] of Object.entries(offsets))
       this.source(Number(partition)).next = next
   }
 
   toStored(): StoredChannel {
     const offsets = Object.fromEntries(Array.from(this.sources, ([at, { next }]) => [at, next]))
-    return { route: this.needsReread ? this.name : this.route?.name, offsets, until: this.until }
+    const route = this.needsReread ? this.name : this.route?.name
+    const isReplaced = this.isReplaced || undefined
+    return { route, offsets, until: this.until, isReplaced, skipped: this.#skipped }
   }
 
   source(partition: number): FeedPartition {
@@ -98,6 +112,7 @@ export class Channel {
   /** Applies the end offsets of the topic, before its records are read. */
   start(ends: ReadonlyMap<number, number>): void {
     if (this.isRemoved) this.until ??= Object.fromEntries(ends)
+    if (this.#skipped) this.#skipped = { to: Object.fromEntries(ends), ...this.#skipped }
     for (const [partition, end] of ends) {
       const source = this.source(partition)
       // If the log was truncated, new records reuse the lost offsets, so do not start after its
@@ -107,6 +122,12 @@ export class Channel {
     }
     this.isNew = false
     this.#isStarted = true
+  }
+
+  isSkipped(partition: number, offset: number): boolean {
+    if (this.#skipped === undefined) return false
+    const { from, to } = this.#skipped
+    return offset >= (from[partition] ?? 0) && offset < (to?.[partition] ?? 0)
   }
 
   /** Returns the offset from which the channel offers no records. */

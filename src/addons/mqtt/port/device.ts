@@ -527,7 +527,8 @@ export class Device implements CountedConnection {
     const topics = forwarder.destinations.topicsOf(message.topic)
     if (!topics.every((topic) => this.permissions.mayWrite(topic))) return 'write to'
     const replaced = message.retain ? retained.sourceOf(message.topic) : undefined
-    if (replaced !== undefined && !this.permissions.mayWrite(replaced)) return 'write to'
+    const isOfRoute = replaced !== undefined && !forwarder.isDeadLetterTopic(replaced)
+    if (isOfRoute && !this.permissions.mayWrite(replaced)) return 'write to'
     if (!topics.every((topic) => this.#admitCreation(topic))) return 'create'
     const bytes = message.topic.length + message.payload.length + bytesOf(headersOf(properties))
     this.#throttleFor(this.#meter?.produced(bytes * topics.length))

@@ -142,7 +142,7 @@ export class Feed {
   progress(filters: ReadonlySet<string>): [string, Progress][] {
     const subscribed = this.#subscribedChannels.among(this.#channels(), filters)
     const isKept = (channel: Channel): boolean =>
-      subscribed.has(channel) || (channel.route?.retain === true && !channel.isRemoved)
+      subscribed.has(channel) || channel.route?.retain === true
     return [...this.#topics.values()].flatMap((topic) => {
       const progress = topic.toStored(isKept)
       return progress === undefined ? [] : [[topic.name, progress]]
@@ -233,7 +233,9 @@ export class Feed {
 
   #isIdle(): boolean {
     if (this.#isSuspended) return true
-    return this.#options.subscriptions.isEmpty() && this.#retainedTopics.size === 0
+    if (!this.#options.subscriptions.isEmpty() || this.#retainedTopics.size > 0) return false
+    // Without its position, a returning route would retain its old records again.
+    return !this.#channels().some(({ route }) => route?.retain)
   }
 
   /**

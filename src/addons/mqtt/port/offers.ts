@@ -25,7 +25,7 @@ export function offerRecord(
   rereaders?: ReadonlyMap<Subscriber, number>,
 ): void {
   const mapped = source.channel.map(record, source.partition)
-  if (mapped === undefined) return
+  if (mapped === undefined || source.channel.isSkipped(source.partition, record.offset)) return
   const { topic, qos, headers, isForged } = mapped
   const { offset, timestamp } = record
   const isOld = offset < source.liveFrom

@@ -116,7 +116,7 @@ class MqttPort implements RunningMqttPort {
     this.#readClient = reading
     const topicMapper = new TopicMapper(options.routes, forwarder.destinations)
     const audience = { topicMapper, subscriptions, ...this.#routeWarnings() }
-    const retained = (this.#retained = this.#retainedMessages())
+    const retained = (this.#retained = this.#retainedMessages(topicMapper))
     const onRetriableError = ({ message }: Error): void =>
       log('warn', `Cannot read from Kafka for MQTT subscribers, retrying: ${message}`)
     const feeding = { clock, reading, metadataClient: client, retained, onRetriableError }
@@ -229,7 +229,7 @@ class MqttPort implements RunningMqttPort {
     return { warnOfRoute, offered }
   }
 
-  #retainedMessages(): RetainedMessages {
+  #retainedMessages(topicMapper: TopicMapper): RetainedMessages {
     const { client, producer, forwarder } = this.#kafka
     return new RetainedMessages({
       clock: this.#options.clock,
@@ -237,7 +237,11 @@ class MqttPort implements RunningMqttPort {
       producer,
       warn: (line) => this.#peers.line('warn', RETAINED_TOPIC, line),
       feedSource: (partition) => this.#feed.messageSource(partition),
-      kafkaTopicOf: (topic) => forwarder.destinations.topicOf(topic),
+      originOf: ({ topic, kafkaTopic = forwarder.destinations.topicOf(topic) }) => ({
+        kafkaTopic,
+        isForged:
+          forwarder.isDeadLetterTopic(kafkaTopic) && topicMapper.isForged(topic, kafkaTopic),
+      }),
     })
   }
 

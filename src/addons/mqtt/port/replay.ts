@@ -6,7 +6,7 @@
 import type { TopicPartition } from '../../../client/index.ts'
 import { propertiesOf } from '../headers.ts'
 import type { OutgoingMessage, FeedPartition, Subscription } from './inbox.ts'
-import type { RetainedEntry, RecordPosition, RetainedWrites } from './retained.ts'
+import type { RetainedEntry, RetainedMessage, RecordPosition, RetainedWrites } from './retained.ts'
 import { matchTopic } from '../protocol/topic-filter.ts'
 import type { TopicMap } from './topic-map.ts'
 
@@ -43,7 +43,7 @@ export interface ReplayStore {
   readonly writes: TopicMap<RetainedWrites>
   /** The version of the newest retained message when the subscription was made. */
   readonly version: number
-  readonly kafkaTopicOf: (topic: string) => string
+  readonly originOf: (message: RetainedMessage) => Pick<OutgoingMessage, 'kafkaTopic' | 'isForged'>
   readonly feedSource: (partition: TopicPartition) => FeedPartition | undefined
 }
 
@@ -123,12 +123,12 @@ export class Replay implements RetainedReplay {
       return undefined
     if (kept.number <= this.#lastEntryNumber && !this.#deferred.has(topic)) return undefined
     const { subscription, clientId, isNew } = this.#request
-    const { payload, qos, headers, timestamp, kafkaTopic, position, publisher } = kept.message
+    const { payload, qos, headers, timestamp, position, publisher } = kept.message
     const ahead = position && this.#aheadOfFeed(position)
     if (kept.version > this.#store.version) {
       if (ahead !== undefined || (subscription.noLocal && publisher === clientId)) return undefined
     } else if (ahead !== undefined && isNew) subscription.replayed.set(topic, ahead)
-    const origin = { kafkaTopic: kafkaTopic ?? this.#store.kafkaTopicOf(topic), isForged: false }
+    const origin = this.#store.originOf(kept.message)
     const content = { topic, payload, qos, properties: propertiesOf(headers), timestamp }
     return { ...content, ...origin, isRetained: true, source: null, offset: -1 }
   }

@@ -19,8 +19,8 @@ export interface RetainedOptions {
   readonly client: Client
   readonly producer: Pick<Producer, 'send'>
   readonly warn: (line: string) => void
-  /** Returns the Kafka topic whose ACLs apply to a device's message on an MQTT topic. */
-  readonly kafkaTopicOf: ReplayStore['kafkaTopicOf']
+  /** Returns the fields that decide who may get a message. */
+  readonly originOf: ReplayStore['originOf']
   /** Returns the feed's state of a partition, or undefined if the feed does not read it. */
   readonly feedSource: ReplayStore['feedSource']
 }
@@ -32,7 +32,7 @@ export interface RetainedMessage {
   /** The message's MQTT 5 properties, as record headers. */
   readonly headers: readonly RecordHeader[]
   readonly timestamp: number
-  /** The source Kafka topic, if an outbound route created the message. */
+  /** The source Kafka topic, if an outbound route created the message or it is a dead letter. */
   readonly kafkaTopic?: string | undefined
   /**
    * The position of the message's record in Kafka. It is kept only in memory, as is `publisher`.
@@ -226,9 +226,9 @@ export class RetainedMessages {
 
   /** Returns the retained messages to send to a new subscription. */
   replay(request: ReplayRequest): Replay {
-    const { kafkaTopicOf, feedSource } = this.#options
+    const { originOf, feedSource } = this.#options
     const state = { messages: this.#messages, writes: this.#writes, version: this.#version }
-    return new Replay({ ...state, kafkaTopicOf, feedSource }, request)
+    return new Replay({ ...state, originOf, feedSource }, request)
   }
 
   #hasRoomFor(message: RetainedMessage): boolean {

@@ -138,9 +138,12 @@ export class Sessions {
       (topic, progress) => feed.restore(topic, progress),
     )
     restore(SESSION_KEY, readSession, (clientId, stored) => this.#restore(clientId, stored))
-    restore(SHARE_KEY, readShare, (filter, undelivered) => {
+    restore(SHARE_KEY, readShare, (filter, { owed, since }) => {
       const share = this.#shares.get(filter)
-      if (share !== undefined) this.#restoreQueue(share, [withoutShare(filter)], undelivered)
+      if (share === undefined) return
+      this.#restoreQueue(share, [withoutShare(filter)], owed)
+      for (const [source, offset] of this.#restoreOffsets(since, []))
+        share.since.set(source, offset)
     })
     const subscribers = [...this.#persistent.values(), ...this.#shares.values()]
     await feed.start(subscribers)
@@ -270,6 +273,7 @@ export class Sessions {
     const filters = [...grants.keys()].map(withoutShare)
     const undelivered = [...session.undeliveredOffsets().keys()]
     const here = new Map(undelivered.map((source) => [source, source.next]))
+    const newShares = [...grants.keys()].filter((filter) => !this.#shares.has(filter))
     const startReplays: (() => void)[] = []
     const subscriptions = Array.from(grants, ([filter, { retainHandling, ...options }]) => {
       const old = session.subscriptions.get(filter)
@@ -286,7 +290,9 @@ export class Sessions {
     })
     await feed.subscribed(filters)
     if (this.#isPersistent(session)) {
-      for (const [source, end] of await feed.endsOfRemovedRoutes(filters)) here.set(source, end)
+      const starts = [here, ...this.sharesOf(newShares).map(({ since }) => since)]
+      for (const [source, end] of await feed.endsOfRemovedRoutes(filters))
+        for (const since of starts) since.set(source, end)
     }
     for (const start of startReplays) start()
     for (const subscription of subscriptions) this.#pendingSubscriptions.delete(subscription)
@@ -452,10 +458,8 @@ export class Sessions {
     }
     for (const [filter, share] of this.#shares) {
       if (![...share.members.keys()].some((member) => this.#isPersistent(member))) continue
-      texts.set(
-        SHARE_KEY + filter,
-        JSON.stringify({ owed: toStoredOffsets(share.undeliveredOffsets()) }),
-      )
+      const [owed, since] = [share.undeliveredOffsets(), share.since].map(toStoredOffsets)
+      texts.set(SHARE_KEY + filter, JSON.stringify({ owed, since }))
     }
     for (const [topic, progress] of this.#options.feed.progress(filters)) {
       texts.set(TOPIC_KEY + topic, JSON.stringify(progress))

@@ -5,7 +5,7 @@
 // A QoS 2 message waits for its member, and is dropped with that member's session. A message that
 // only disconnected members may read blocks the others, so all members need the same permissions.
 import { type Delivery, Inbox, type OutgoingMessage, type PartitionOffsets } from './inbox.ts'
-import type { InboxMemory, Subscriber, Subscription } from './inbox.ts'
+import type { FeedPartition, InboxMemory, Subscriber, Subscription } from './inbox.ts'
 import { lowerQos } from '../protocol/publish.ts'
 import type { Session } from './session.ts'
 
@@ -26,6 +26,8 @@ export class Share implements Subscriber {
   readonly members = new Map<Session, Subscription>()
   /** The single subscription that represents all members in the subscription tree. */
   readonly subscription: Subscription
+  /** The offsets at which the subscription started in the routes that were removed at that time. */
+  readonly since = new Map<FeedPartition, number>()
   readonly #options: ShareOptions
   /** Messages that were sent to members and are not yet acknowledged. */
   readonly #inFlight = new Set<Delivery>()
@@ -33,7 +35,7 @@ export class Share implements Subscriber {
   constructor(filter: string, isRestored: boolean, options: ShareOptions) {
     this.#options = options
     this.inbox = new Inbox(options.memory, () => this.#hasConnection())
-    const plain = { noLocal: false, retainAsPublished: false, id: 0, since: new Map() }
+    const plain = { noLocal: false, retainAsPublished: false, id: 0, since: this.since }
     this.subscription = {
       ...plain,
       subscriber: this,

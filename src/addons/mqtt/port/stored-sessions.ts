@@ -2,7 +2,7 @@
 //
 //   session/CLIENT-ID   the user, host, subscriptions and `owed`, which is the offset of the
 //                       first unacknowledged message in each channel and partition that has one
-//   share/FILTER        `owed` of a shared subscription with a persistent member
+//   share/FILTER        `owed` and `since` of a shared subscription with a persistent member
 //   topic/NAME          the position of each channel in the topic. A session has received all
 //                       earlier records, except those from its `owed` offsets on
 //   used-routes         the routes of the run that saved these positions
@@ -135,9 +135,9 @@ export function readSession(text: string): StoredSession | undefined {
 }
 
 /** Parses a `share/` value. Returns undefined if it does not have the expected format. */
-export function readShare(text: string): StoredOffsets | undefined {
-  const { owed } = fieldsOf(text)
-  return isStoredOffsets(owed) ? owed : undefined
+export function readShare(text: string): Record<'owed' | 'since', StoredOffsets> | undefined {
+  const { owed, since = [] } = fieldsOf(text)
+  return isStoredOffsets(owed) && isStoredOffsets(since) ? { owed, since } : undefined
 }
 
 function fieldsOf(text: string): Record<string, unknown> {

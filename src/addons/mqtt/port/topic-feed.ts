@@ -4,7 +4,7 @@
 // - A new outbound route starts at the end of the topic. With `retain`, it also retains the earlier
 //   records, but sends them to no session.
 // - A removed outbound route still delivers the records from before its removal, and continues from
-//   there if it returns.
+//   there if it returns, unless a new route has replaced it in the meantime.
 // - A record remains an MQTT message if the inbound routes of its time have written it.
 import type { DecodedRecord } from '../../../../protocol/records/index.ts'
 import { COPY, ERROR_HEADER, headerText, qosOf, TOPIC_HEADER } from '../headers.ts'
@@ -77,6 +77,11 @@ export class TopicFeed {
       for (const route of outboundRoutes(parseStoredRoutes(stored.route ? [stored.route] : [])))
         this.#restoreRoute(route, stored)
     }
+    const lastNames = ['', ...lastRoutes.routesFrom(this.name).map(({ mapping }) => mapping)]
+    if (this.channels.some(({ name, isRemoved }) => !isRemoved && !lastNames.includes(name))) {
+      for (const one of this.channels)
+        one.isReplaced ||= one.isRemoved && lastNames.includes(one.name)
+    }
     const [last, now] = [lastRoutes, this.#options.topicMapper].map((mapper) =>
       mapper.storedInto(this.name),
     )
@@ -94,11 +99,9 @@ export class TopicFeed {
     if (channel === undefined) {
       channel = this.#createChannel(route)
       channel.isRemoved = true
-      channel.until = stored.until
       this.channels.push(channel)
     }
     channel.restore(stored)
-    channel.wasRemoved = stored.until !== undefined
     channel.needsReread &&= !route.retain
   }
 
@@ -185,7 +188,7 @@ export class TopicFeed {
     if (topic === undefined || record.headers.some(({ key }) => key === COPY.key)) return undefined
     const writers = this.#writersOf(record, partition, topic)
     if (writers.length === 0) return undefined
-    const isForged = writers.every(({ destinations }) => destinations.topicOf(topic) !== this.name)
+    const isForged = writers.every((mapper) => mapper.isForged(topic, this.name))
     const isDeadLetter = writers[0]!.stored.deadLetterTopic === this.name
     const headers = isDeadLetter
       ? record.headers.filter(({ key }) => key !== ERROR_HEADER)

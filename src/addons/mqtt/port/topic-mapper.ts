@@ -82,6 +82,13 @@ export class TopicMapper {
     return this.destinations.mayReach(mqttTopic, kafkaTopic)
   }
 
+  /** Returns true if permission to write to a Kafka topic must not allow this MQTT topic. */
+  isForged(mqttTopic: string, kafkaTopic: string): boolean {
+    if (this.destinations.topicOf(mqttTopic) !== kafkaTopic) return true
+    // Any device that may write dead letters could otherwise send commands to the others.
+    return kafkaTopic === this.stored.deadLetterTopic && this.kafkaTopicsFor(mqttTopic).length > 1
+  }
+
   /** Returns the Kafka topics whose ACLs can apply to a message on an MQTT topic. */
   kafkaTopicsFor(topic: string): string[] {
     const routes = this.#outbound.filter(({ filter }) => overlap(filter, topic))

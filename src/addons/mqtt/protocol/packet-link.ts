@@ -73,6 +73,7 @@ export class PacketLink implements SocketEvents {
   #hasReportedClose = false
   #isSilent = true
   #hasPeerEnded = false
+  #isAwaitingClose = false
   #linger: Alarm | null = null
   /** The number of packets received. Used for keep-alive checks. */
   receivedCount = 0
@@ -209,6 +210,21 @@ export class PacketLink implements SocketEvents {
     this.#socket?.end()
   }
 
+  /**
+   * Sends the buffered packets, and discards what arrives until the peer closes the connection.
+   * Closing it from this side with unread data would reset it, and the peer could miss those
+   * packets.
+   */
+  awaitClose(timeoutMs: number): void {
+    if (this.#isClosed) return
+    this.#flush()
+    this.resume()
+    this.#isClosed = true
+    const { clock } = this.#options
+    this.#linger = clock.at(clock.monotonic() + timeoutMs, () => this.#socket?.destroy())
+    this.#isAwaitingClose = true
+  }
+
   /** Closes the connection immediately. */
   destroy(reason: string | null): void {
     if (this.#isClosed) return
@@ -251,6 +267,7 @@ export class PacketLink implements SocketEvents {
 
   ended(): void {
     this.#hasPeerEnded = true
+    if (this.#isAwaitingClose) this.#socket?.destroy()
     if (!this.#splitter.isHolding) this.destroy(PEER_ENDED)
   }
 
