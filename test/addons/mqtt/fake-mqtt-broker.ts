@@ -31,6 +31,8 @@ export class FakeMqttBroker {
   socketRoom = Infinity
   /** The value of `socketRoom` for each new connection. */
   newSocketRoom = Infinity
+  /** Ignores PUBACK, like a connection that is about to break. */
+  missesAcknowledgements = false
   returnCode = 0
   granted = 1
   /** The messages that the client has published, as `topic payload`. */
@@ -199,7 +201,7 @@ export class FakeMqttBroker {
       link.send({ cmd: 'unsuback', messageId: packet.messageId!, granted })
     } else if (packet.cmd === 'pingreq') link.send({ cmd: 'pingresp' })
     else if (packet.cmd === 'disconnect') link.end()
-    else if (packet.cmd === 'puback') {
+    else if (packet.cmd === 'puback' && !this.missesAcknowledgements) {
       // The client must acknowledge messages in the order they were sent, or ordering is lost.
       if (this.waiting[0]?.messageId !== packet.messageId) throw new Error('out of order')
       this.waiting.shift()

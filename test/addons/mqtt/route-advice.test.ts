@@ -176,6 +176,29 @@ test("treats Mosquitto's response to an oversized message as a rejection", async
   expect(mqtt.published).toEqual(['cmd/d7 1', 'cmd/d7 large', 'cmd/d7 2'])
 })
 
+test('sends a message again, once, if its PUBACK never comes', async () => {
+  const { start, pass, command, mqtt, warnings } = await prepareBridge()
+  mqtt.acknowledges = 0
+  await command('d7', '1')
+  start([COMMANDS])
+  await pass(60_000)
+  expect(mqtt.published).toEqual(['cmd/d7 1', 'cmd/d7 1'])
+  expect(warnings()).toEqual([expect.stringContaining('has not acknowledged')])
+})
+
+test('in MQTT 3.1.1, drops its own message again if the broker resends it', async () => {
+  const { start, pass, command, mqtt, delivered } = await prepareBridge(false)
+  start([COMMANDS, '# => doors'])
+  await pass(500)
+  mqtt.missesAcknowledgements = true
+  await command('d7', '1')
+  await pass(500)
+  mqtt.missesAcknowledgements = false
+  mqtt.cut()
+  await pass(1000)
+  expect([await delivered(), mqtt.waiting]).toEqual([['cmd/d7 1'], []])
+})
+
 test('continues from a commit of 0.10.0, which names only the routes', async () => {
   const { start, pass, command, done, client, mqtt } = await prepareBridge()
   for (const value of ['1', '2']) await command('d7', value)

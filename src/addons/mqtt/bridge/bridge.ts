@@ -95,7 +95,8 @@ class Bridge implements RunningBridge {
     this.#guard = new GroupGuard({ groupId, run: this.#run, isDefaultId, failed })
     const { client } = this.#kafka
     const warn = log.bind(null, 'warn')
-    this.#saved = new SavedRoutes({ client, name: `${at} ${groupId}`, routes, warn })
+    const name = isDefaultId ? `${at} ${groupId}` : groupId
+    this.#saved = new SavedRoutes({ client, name, routes, warn })
   }
 
   /** Never rejects. */
@@ -128,8 +129,14 @@ class Bridge implements RunningBridge {
       imports: new RetainedImports({
         destinations: forwarder.destinations,
         used,
-        last: lastIn && { routes: lastIn, filters: lastFilters },
-        completed: () => saved.save('in'),
+        last: lastIn && {
+          routes: inboundRoutes(saved.last('imported') ?? lastIn),
+          filters: lastFilters,
+        },
+        completed: () => {
+          saved.save('imported')
+          saved.save('in')
+        },
       }),
       hasRun,
       echoFilter,

@@ -17,6 +17,8 @@ export class EchoFilter {
   readonly #retained: readonly (readonly string[])[]
   /** The number of outstanding echoes, by the hash of their topic and payload. */
   readonly #expected = new Map<string, number>()
+  /** The hashes of the echoes that have arrived, by packet identifier, in case they are resent. */
+  readonly #arrived = new Map<number, string>()
 
   /** `earlierRoutes` are the outbound routes that have published before this run. */
   constructor(
@@ -55,18 +57,21 @@ export class EchoFilter {
   }
 
   /** Returns true if the bridge published this message. Call it once for each message. */
-  isEcho({ topic, payload, retain, ofFive }: Publish, version: Version): boolean {
+  isEcho({ topic, payload, retain, dup, messageId, ofFive }: Publish, version: Version): boolean {
     if (version === 5) {
       const isOurs = ([name, value]: UserProperty): boolean =>
         name === MARK && value === this.#markValue(topic)
       return ofFive.user?.some(isOurs) === true
     }
     if (retain && matchesOne(this.#retained, topic)) return true
-    if (this.#expected.size === 0) return false
+    if (!dup) this.#arrived.delete(messageId)
+    if (this.#expected.size === 0 && !dup) return false
     const hash = hashOf(topic, payload)
+    if (dup && this.#arrived.get(messageId) === hash) return true
     const count = this.#expected.get(hash) ?? 0
     if (count > 1) this.#expected.set(hash, count - 1)
     else this.#expected.delete(hash)
+    if (count > 0) this.#arrived.set(messageId, hash)
     return count > 0
   }
 

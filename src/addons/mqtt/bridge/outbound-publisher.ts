@@ -67,8 +67,11 @@ interface Outgoing {
   readonly topic: string
   /** The wait for the acknowledgement, from the first attempt. */
   wait?: Wait
+  /** How often `isOverdue` has found it to be the oldest unacknowledged message. */
+  checks?: number
 }
 
+const OVERDUE_CHECKS = 4
 const POLL_MS = 200
 const COMMIT_MS = 200
 /**
@@ -162,6 +165,17 @@ export class OutboundPublisher {
 
   hasUnacknowledged(): boolean {
     return this.#window.items.size > 0
+  }
+
+  /**
+   * Called at intervals while the broker responds. Returns true, once for each message, if its
+   * PUBACK is overdue. Mosquitto discards a PUBACK like any other packet for a slow reader.
+   */
+  isOverdue(): boolean {
+    const [oldest] = this.#window.items.values()
+    if (oldest === undefined) return false
+    oldest.checks = (oldest.checks ?? 0) + 1
+    return oldest.checks === OVERDUE_CHECKS
   }
 
   disconnect(): void {
@@ -277,11 +291,12 @@ export class OutboundPublisher {
     const { client, positions, guard } = this.#options
     const commits = await this.#consumer.committed(partitions)
     guard.checkStart(commits)
+    positions.noteCommits(commits)
     const committed = new Map(commits.map((one) => [formatTopicPartition(one), one]))
     const beginnings = await topicOffsets(client, topics, EARLIEST)
     const ends = new Map<string, ReadonlyMap<number, number>>()
     for (const [topic, numbers] of this.#state === 'new' ? numbersByTopic(partitions) : []) {
-      if (positions.isNew(topic))
+      if (positions.hasNewRoute(topic))
         ends.set(topic, await listOffsets(client, topic, numbers, LAST_STABLE))
     }
     return partitions.map(({ topic, partition }) => {

@@ -500,6 +500,8 @@ export class RemoteBroker {
       // A new connection would repeat the outbound messages that are in flight.
       const isIdle = !this.#intake!.isPaused() && outbound?.hasUnacknowledged() !== true
       if (this.#withheld.mayHaveTail() && isIdle && forwarder.isIdle()) this.#renew()
+      const isCurrent = link.receivedBytes > received && !wasPaused && !this.#intake!.isPaused()
+      if (isCurrent && outbound?.isOverdue() === true) this.#renew()
       if (link.receivedBytes > received || wasPaused || this.#isRenewing) {
         if (silentMs > 0) log.responding()
         if (clock.monotonic() - this.#acceptedAt >= SHORT_CONNECTION_MS) log.stable()

@@ -10,7 +10,8 @@ export interface RetainedImportsOptions {
   /** The routes whose Kafka topics have had a record. */
   readonly used: readonly Route[]
   /**
-   * The routes that have imported their retained messages, and their filters, if they are known.
+   * The routes that have imported their retained messages, and the last run's filters, if they are
+   * known.
    */
   readonly last: { readonly routes: readonly Route[]; readonly filters: string[] } | undefined
   /** Called when the retained messages of the current routes have arrived. */
@@ -50,11 +51,11 @@ export class RetainedImports {
   destinationsOf(mqttTopic: string): readonly Destination[] {
     const { destinations, used } = this.#options
     if (this.#written?.has(mqttTopic) === true) return []
-    const earlier = this.#imported?.of(mqttTopic) ?? []
     const isImported = ({ topic, route }: Destination): boolean =>
       route !== undefined &&
       used.includes(route) &&
-      earlier.some((one) => one.route !== undefined && one.topic === topic)
+      topic !== null &&
+      this.#imported?.mayReach(mqttTopic, topic) === true
     return destinations.of(mqttTopic).filter((one) => !isImported(one))
   }
 

@@ -3,7 +3,7 @@
 // - A route continues where it has stopped, even after runs without it, unless another route
 //   has replaced it.
 // - A new route with `retain` starts at the beginning, as do all routes at the first start.
-// - Any other new route takes over from the topic's routes of the last run, or starts at the end.
+// - Any other new route takes over from the routes that it replaces, or starts at the end.
 import type { TopicPartition, TopicPartitionOffset } from '../../../client/index.ts'
 import { formatTopicPartition } from '../../../client/topic-partition.ts'
 import type { OutwardRoute } from '../outward-routes.ts'
@@ -18,6 +18,8 @@ export class RoutePositions {
   readonly #hashes: ReadonlyMap<OutwardRoute, string>
   /** The routes of the last run, if they are known. */
   readonly #lastRoutes: readonly OutwardRoute[] | undefined
+  /** The hashes of the routes that have a position. They read new partitions from the beginning. */
+  readonly #knownHashes = new Set<string>()
   /** The offsets at which this run starts, by partition name and route hash. */
   readonly #starts = new Map<string, ReadonlyMap<string, number>>()
 
@@ -26,9 +28,16 @@ export class RoutePositions {
     this.#lastRoutes = lastRoutes
   }
 
-  /** Returns true if the last run had no route for a topic. */
-  isNew(topic: string): boolean {
-    return this.#lastRoutes?.some(({ kafkaTopic }) => kafkaTopic === topic) === false
+  /** Returns true if a route of the topic may have to start at its end. */
+  hasNewRoute(topic: string): boolean {
+    return this.#routesOf(topic).some(([route]) => this.#isNew(route))
+  }
+
+  /** Notes which routes have a position in any partition. Call it before `resume`. */
+  noteCommits(commits: readonly TopicPartitionOffset[]): void {
+    for (const commit of commits) {
+      for (const hash of readCommit(commit)?.positions.keys() ?? []) this.#knownHashes.add(hash)
+    }
   }
 
   /**
@@ -41,17 +50,22 @@ export class RoutePositions {
     end: number | undefined,
   ): number {
     const saved = committed && readCommit(committed)?.positions
-    const startOf = (route: OutwardRoute): number => {
+    const replaced = this.#replacedIn(place.topic)
+    const startOf = (route: OutwardRoute, hash: string): number => {
       if (committed !== undefined && saved === undefined) return committed.offset
-      return route.retain ? BEGINNING : (end ?? committed?.offset ?? BEGINNING)
-    }
-    const current = this.#routesOf(place.topic).map(([route, hash]) => {
       // What a route has published with `retain` is not repeated without that option.
-      const retaining = saved?.get(hashOf(`${route.mapping} retain`))
-      const own = saved?.get(hash) ?? retaining
-      return [hash, own === undefined ? startOf(route) : Math.max(own, retaining ?? 0)] as const
-    })
-    const ended = new Set([...current.map(([hash]) => hash), ...this.#replacedIn(place.topic)])
+      const retainingHash = hashOf(`${route.mapping} retain`)
+      const own = Math.max(saved?.get(hash) ?? BEGINNING, saved?.get(retainingHash) ?? BEGINNING)
+      const isKnown = this.#knownHashes.has(hash) || this.#knownHashes.has(retainingHash)
+      if (isKnown || route.retain) return own
+      const isAdded = this.#isNew(route) && replaced.length === 0
+      return (isAdded ? end : undefined) ?? committed?.offset ?? BEGINNING
+    }
+    const routes = this.#routesOf(place.topic)
+    const current = routes.map(([route, hash]) => [hash, startOf(route, hash)] as const)
+    // Without a position, a route with `retain` would start at the beginning.
+    const forgotten = replaced.flatMap(({ name, retain }) => (retain ? [] : hashOf(name)))
+    const ended = new Set([...routes.map(([, hash]) => hash), ...forgotten])
     const removed = [...(saved ?? [])].filter(([hash]) => !ended.has(hash))
     const starts = new Map([...current, ...removed.slice(0, MAX_REMOVED_ROUTES)])
     this.#starts.set(formatTopicPartition(place), starts)
@@ -63,9 +77,10 @@ export class RoutePositions {
     return this.#starts.get(formatTopicPartition(place))?.get(this.#hashes.get(route)!) ?? BEGINNING
   }
 
-  /** Forgets the positions in a partition whose offsets are being reused. */
+  /** Moves all routes to the beginning of a partition whose offsets are being reused. */
   forget(place: TopicPartition): void {
-    this.#starts.delete(formatTopicPartition(place))
+    const name = formatTopicPartition(place)
+    this.#starts.set(name, new Map(Array.from(this.#starts.get(name) ?? [], ([hash]) => [hash, 0])))
   }
 
   /** Adds the metadata to an offset before which all current routes have published the records. */
@@ -76,16 +91,16 @@ export class RoutePositions {
     return { ...place, metadata: metadataOf(place.offset, positions, run) }
   }
 
-  /**
-   * Returns the hashes of the last run's routes for a topic, if a new route takes over from them.
-   */
-  #replacedIn(topic: string): string[] {
-    const last = this.#lastRoutes?.filter(({ kafkaTopic }) => kafkaTopic === topic) ?? []
-    const isNew = ([route]: [OutwardRoute, string]): boolean =>
-      last.every(({ mapping }) => mapping !== route.mapping)
-    if (!this.#routesOf(topic).some(isNew)) return []
-    // Without a position, a route with `retain` would start at the beginning.
-    return last.flatMap(({ name, retain }) => (retain ? [] : hashOf(name)))
+  #isNew({ mapping }: OutwardRoute): boolean {
+    return this.#lastRoutes?.every((last) => last.mapping !== mapping) === true
+  }
+
+  /** Returns the routes of a topic that are gone since the last run, if a new one takes over. */
+  #replacedIn(topic: string): OutwardRoute[] {
+    const routes = this.#routesOf(topic)
+    const isGone = ({ kafkaTopic, mapping }: OutwardRoute): boolean =>
+      kafkaTopic === topic && routes.every(([route]) => route.mapping !== mapping)
+    return this.hasNewRoute(topic) ? this.#lastRoutes!.filter(isGone) : []
   }
 
   #routesOf(topic: string): [OutwardRoute, string][] {

@@ -1,5 +1,6 @@
 // Stores the routes that a bridge has applied, so that its next run can tell which ones are new.
-// The key is `DIRECTION HOST:PORT CLIENT-ID`, and the value is a JSON array of routes.
+// The key is `KIND CLIENT-ID`, or `KIND HOST:PORT CLIENT-ID` for the default ID. The value is a
+// JSON array of routes.
 import { asError, isRetriableError } from '../../../client/errors.ts'
 import { type Client, produce } from '../../../client/index.ts'
 import { createCompacted, readCompacted, waitForTopic } from '../compacted-topic.ts'
@@ -7,11 +8,14 @@ import { BRIDGES_TOPIC } from '../own-topics.ts'
 import { textOf } from '../protocol/topic-filter.ts'
 import { type AnyRoute, parseStoredRoutes } from '../routes.ts'
 
-type Direction = AnyRoute['direction']
+/** 'imported' stands for the inbound routes of all runs, newest first. */
+type Kind = AnyRoute['direction'] | 'imported'
+
+const MAX_IMPORTED_ROUTES = 5000
 
 export interface SavedRoutesOptions {
   readonly client: Client
-  /** The MQTT broker's address and the client ID. */
+  /** Identifies the bridge. */
   readonly name: string
   readonly routes: readonly AnyRoute[]
   readonly warn: (line: string) => void
@@ -43,20 +47,24 @@ export class SavedRoutes {
   }
 
   /** Returns the saved routes, or undefined if there are none. */
-  last(direction: Direction): AnyRoute[] | undefined {
+  last(kind: Kind): AnyRoute[] | undefined {
     try {
-      const texts = JSON.parse(this.#values.get(this.#keyOf(direction)) ?? '') as unknown[]
+      const texts = JSON.parse(this.#values.get(this.#keyOf(kind)) ?? '') as unknown[]
       return parseStoredRoutes(texts.map(String))
     } catch {
       return undefined
     }
   }
 
-  /** Saves the current routes of one direction, if they have changed. */
-  save(direction: Direction): void {
-    const routes = this.#options.routes.filter((route) => route.direction === direction)
-    const key = this.#keyOf(direction)
-    const value = JSON.stringify(routes.map(({ text }) => text))
+  /** Saves the current routes of one kind, if they have changed. */
+  save(kind: Kind): void {
+    const routes = this.#options.routes.filter(
+      (one) => (one.direction === 'out') === (kind === 'out'),
+    )
+    const earlier =
+      kind === 'imported' ? (this.last(kind)?.slice(0, MAX_IMPORTED_ROUTES) ?? []) : []
+    const key = this.#keyOf(kind)
+    const value = JSON.stringify([...new Set([...routes, ...earlier].map(({ text }) => text))])
     if (this.#values.get(key) === value) return
     this.#values.set(key, value)
     this.#lastSave = this.#lastSave.then(() => this.#write(key, value))
@@ -96,7 +104,7 @@ export class SavedRoutes {
     }
   }
 
-  #keyOf(direction: Direction): string {
-    return `${direction} ${this.#options.name}`
+  #keyOf(kind: Kind): string {
+    return `${kind} ${this.#options.name}`
   }
 }

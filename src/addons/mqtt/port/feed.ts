@@ -115,10 +115,15 @@ export class Feed {
     }
     for (const topic of this.#topics.values()) topic.forgetEarlierRoutes(lowestOwed)
     this.#restoredFilters = [...this.#options.subscriptions.filters()]
-    const isEdited = this.#lastRoutes !== this.#options.topicMapper
+    const isEdited = this.isEdited()
     const refreshed = this.#refresh()
     if (isEdited) await refreshed
     await this.#waitWhile(() => this.#channels().some(({ needsReread }) => needsReread))
+  }
+
+  /** Whether the routes differ from those of the last run. Call it before `start`. */
+  isEdited(): boolean {
+    return this.#lastRoutes !== this.#options.topicMapper
   }
 
   /** Returns a topic's channels that have a position. */

@@ -146,13 +146,15 @@ export class Sessions {
         share.since.set(source, offset)
     })
     const subscribers = [...this.#persistent.values(), ...this.#shares.values()]
+    const isEdited = feed.isEdited()
     await feed.start(subscribers)
     for (const subscriber of subscribers) subscriber.progress()
     // The position of a retaining route must be saved even without persistent sessions.
     if (texts.size > 0 || topicMapper.retainedTopics().size > 0) {
       const saved = this.#state.save()
-      // The saved packet identifiers must be gone before their clients can use them again.
-      if ([...this.#persistent.values()].some(({ unreleased }) => unreleased.size > 0)) await saved
+      // An edit of the routes must be saved, and packet identifiers gone, before clients connect.
+      const sessions = [...this.#persistent.values()]
+      if (isEdited || sessions.some(({ unreleased }) => unreleased.size > 0)) await saved
     }
     this.#endSessionsOfRemovedUsers(new Set())
   }
