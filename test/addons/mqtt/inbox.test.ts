@@ -1,12 +1,14 @@
 // Tests the memory limit that the inboxes of all subscribers share.
 import { expect, test } from 'vitest'
+import { Channel } from '../../../src/addons/mqtt/port/channel.ts'
 import { Inbox } from '../../../src/addons/mqtt/port/inbox.ts'
 import { until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
 import { fullTest } from '../../support/full-test.ts'
 
 const MIB = 1024 * 1024
-const source = { topic: 't', partition: 0, next: 0, liveFrom: 0, isGone: false }
+const options = { topic: 't', route: null, isWritten: () => true, map: () => undefined }
+const source = new Channel({ ...options, isRestored: false }).source(0)
 const payload = Buffer.alloc(MIB)
 
 /** Creates `count` inboxes and offers each of them eight messages of 1 MiB. */

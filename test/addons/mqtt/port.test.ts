@@ -251,7 +251,7 @@ fullTest(
 test('a shutdown publishes the wills, also delayed ones, except after DISCONNECT', async () => {
   const { bench, device, port, restart, pass } = await start()
   const will = (id, properties = {}) => ({
-    will: { topic: `cars/${id}/obd`, payload: 'lost', qos: 1, retain: true, properties },
+    will: { topic: `cars/${id}/obd`, payload: 'lost', qos: 1 as const, retain: true, properties },
   })
   const polite = await device().connect('polite', will('polite'))
   await device().connect('connected', will('connected'))

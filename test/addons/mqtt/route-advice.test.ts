@@ -145,7 +145,7 @@ test.each([
   const world = await prepareBridge()
   const { clock, network } = world.harness
   await FakeMqttBroker.start(clock, network, 1884)
-  const connect = (_, ...rest) => network.connect({ host: 'localhost', port }, ...rest)
+  const connect = (_, events, done) => network.connect({ host: 'localhost', port }, events, done)
   world.start([COMMANDS], { isDefaultId: true })
   await world.pass(1100)
   world.start([COMMANDS], { isDefaultId: true, network: { connect } })
