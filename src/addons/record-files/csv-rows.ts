@@ -14,6 +14,8 @@ export interface Row {
   readonly hasLiteralQuotes: boolean
   /** Whether the row follows a byte order mark, as the first row of an appended file can. */
   readonly startsFile: boolean
+  /** False for a last row that ends with the text, as in a truncated file. */
+  readonly hasLineEnd: boolean
 }
 
 /**
@@ -83,7 +85,7 @@ export class CsvRows {
       const isCrlf = code === NEWLINE && this.#previous === RETURN
       this.#previous = code
       if (code === RETURN || code === NEWLINE) {
-        if (!isCrlf) yield this.#endRow()
+        if (!isCrlf) yield this.#endRow(true)
         at++
       } else if (code === BYTE_ORDER_MARK && this.#isAtRowStart()) {
         this.#startsFile = true
@@ -99,7 +101,7 @@ export class CsvRows {
       const why = `the row is longer than the limit of ${this.#maxCharacters} characters`
       throw formatErrorAt(this.#firstLine, why)
     }
-    if (isLast) yield this.#endRow()
+    if (isLast) yield this.#endRow(false)
   }
 
   #isAtRowStart(): boolean {
@@ -192,13 +194,14 @@ export class CsvRows {
     this.#state = 'blank'
   }
 
-  #endRow(): Row {
+  #endRow(hasLineEnd: boolean): Row {
     this.#endCell()
     const row = {
       cells: this.#cells,
       line: this.#firstLine,
       hasLiteralQuotes: this.#hasLiteralQuotes,
       startsFile: this.#startsFile,
+      hasLineEnd,
     }
     this.#hasLiteralQuotes = this.#startsFile = false
     this.#cells = []

@@ -97,7 +97,7 @@ export function checkIsOneColumn({ first, rest }: TableSample): void {
   )
 }
 
-export function hasData({ cells }: Row): boolean {
+export function hasData({ cells }: Pick<Row, 'cells'>): boolean {
   return cells.some(({ text }) => isData(text.trim()))
 }
 
@@ -146,16 +146,21 @@ function checkLaterHeader({ first, rest }: TableSample): void {
   const headers = [...above.slice(above.findLastIndex(hasData) + 1), last]
   const fullest = headers.reduce((a, b) => (filledCount(b) > filledCount(a) ? b : a))
   const names = titlesOf(fullest).slice(0, filledWidth(fullest.cells))
+  const titles = names.filter((name) => name !== '')
+  const needsNames = fullest !== last || new Set(titles).size < titles.length
   const fix: RecordForm = {
     headerLine: last.line,
-    ...(fullest !== last && { columns: usableNames(names) }),
+    ...(needsNames && { columns: usableNames(names) }),
   }
+  // Without a column of data, only its width makes a row look like a header.
+  const mayHaveNone = dataColumnsOf(rest.slice(at + 1)).length === 0
+  const isOutgrown = rest.some(({ cells }) => filledWidth(cells) > names.length)
   throw new ImportFormatError(
     `Both this row and line ${last.line} may be header rows. The records start below the header ` +
-      `line. Line ${last.line} has ${listOfNames(titlesOf(last))}.`,
+      `line${mayHaveNone ? ', which is 0 if the table has no header row' : ''}. ` +
+      `Line ${last.line} has ${listOfNames(titlesOf(last))}.`,
     first.line,
-    fix,
-    { headerLine: first.line },
+    ...(mayHaveNone && isOutgrown ? [{ headerLine: 0 }, fix] : [fix, { headerLine: first.line }]),
   )
 }
 
@@ -226,12 +231,12 @@ function dataColumnsOf(rows: readonly Row[]): number[] {
   )
 }
 
-function isData(text: string): boolean {
+export function isData(text: string): boolean {
   if (text.length > MAX_DATA_LENGTH) return false
   return NUMBER_OR_DATE.test(text) || OTHER_DATA.test(text) || isoDateIn(text) !== undefined
 }
 
-function isWord(cell: Cell | undefined): boolean {
+export function isWord(cell: Cell | undefined): boolean {
   const text = cell?.text.trim() ?? ''
   if (isData(text) || isNullMarker(text) || relativeMsIn(text) !== undefined) return false
   return /[\p{L}\p{Sc}%\u00B0]/u.test(text)

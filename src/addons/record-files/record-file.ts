@@ -87,6 +87,8 @@ function textReader(start: Buffer, isEntireFile: boolean, options: ReadOptions):
   const format = declared === 'records' && isKcatDump(beginning) ? 'kcat' : declared
   const isBinary = format === 'kcat' && encoding === 'utf-8'
   const form = { ...options.form, format }
+  // Report a wrong encoding first, because advice about the header would quote garbled titles.
+  if (format === 'table') Array.from(chunkDecoder(encoding)(start, isEntireFile))
   const parse = parserOf({ beginning, isWhole: isEntireFile, isBinary }, { ...options, form })
   const decode = chunkDecoder(encoding)
   let skipped = isBinary && markedEncoding(start) === 'utf-8' ? 3 : 0

@@ -1,23 +1,28 @@
 // Recognizes the totals and notes below a table's records. Such a row is held back until a later
 // record shows that it is a record too, or until the table ends.
+import type { ColumnProfile } from './column-profile.ts'
 import type { Cell } from './csv-rows.ts'
-import { excerpt, isTotalLabel, type Warn } from './entry.ts'
+import { excerpt, isTotalLabel, mentionsTotal, type Warn } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
+import { hasData } from './header-doubts.ts'
 
 export interface TableRow {
   readonly cells: readonly Cell[]
   readonly line: number
   /** Whether the row before this one is empty. */
   readonly followsGap: boolean
+  readonly hasLineEnd: boolean
 }
 
 interface HeldRow extends TableRow {
-  /** A subtotal has the label of a total, but only some of its numbers are sums. */
+  /** A subtotal has the label of a total, but it may also be a record. */
   readonly kind: 'total' | 'subtotal' | 'note'
 }
 
 const MAX_HELD_ROWS = 100
 const NOTE_START = /^\s*(# |\* |\u00A9|(source|note|quelle)s? ?:|\(\d+ rows?\b|[-=_]{5})/i
+const LABEL = /^\p{L}+ ?: /u
+const FILLED = /[\p{L}\d]/u
 const NO_ROWS: readonly TableRow[] = []
 const [PERIOD, COMMA, MINUS, ZERO] = Buffer.from('.,-0')
 const IGNORED_IN_NUMBERS = new Set(
@@ -29,11 +34,14 @@ export class TableEnd {
   readonly #width: number
   /** Two sums for each column: with a decimal point, and with a decimal comma. */
   readonly #sums: Float64Array
+  readonly #profiles: () => readonly ColumnProfile[]
   #count = 0
+  #hasInnerTotals = false
   #hasInnerGaps = false
   #held: HeldRow[] = []
 
-  constructor(width: number) {
+  constructor(width: number, profiles: () => readonly ColumnProfile[]) {
+    this.#profiles = profiles
     this.#width = width
     this.#sums = new Float64Array(2 * width)
   }
@@ -52,7 +60,9 @@ export class TableEnd {
 
   /** Returns the held rows, which have turned out to be records. */
   release(): readonly TableRow[] {
-    return this.#held.length === 0 ? NO_ROWS : this.#held.splice(0)
+    if (this.#held.length === 0) return NO_ROWS
+    this.#hasInnerTotals ||= this.#held[0]!.kind !== 'note'
+    return this.#held.splice(0)
   }
 
   /** Reports the rows that are skipped. Yields an error for one that may be a record. */
@@ -62,7 +72,7 @@ export class TableEnd {
       else if (kind === 'note') warn(`Skipping ${excerpt(cells[0]!.text)} as a note.`, line)
       else {
         yield new ImportFormatError(
-          'The last row looks like a total, but only some of its numbers are sums. ' +
+          'The last row looks like a total, but not all of its numbers are sums. ' +
             'Remove the row, or move it up if it is a record.',
           line,
         )
@@ -78,16 +88,21 @@ export class TableEnd {
     const isShort = cells.length < this.#width
     if (!isShort && cells.some(({ text }, i) => i > 0 && text.trim() !== '')) return undefined
     const { text } = cells[0]!
-    if (NOTE_START.test(text)) return 'note'
+    if (NOTE_START.test(text) || (isShort && LABEL.test(text) && !hasData({ cells }))) return 'note'
     const isApart = this.#held.length > 0 || (followsGap && (isShort || !this.#hasInnerGaps))
     return isApart && /\p{L}/u.test(text) ? 'note' : undefined
   }
 
   #totalKindOf(cells: readonly Cell[]): HeldRow['kind'] | undefined {
     const labelAt = cells.findIndex(({ text }) => text !== '' && text !== ' ')
-    if (labelAt === -1 || !isTotalLabel(cells[labelAt]!.text)) return undefined
+    const label = cells[labelAt]?.text ?? ''
+    if (!mentionsTotal(label)) return undefined
+    const filled = cells.flatMap(({ text }, i) => (i > labelAt && FILLED.test(text) ? i : []))
+    // If rows with such labels are among the records, only its sums set the last one apart.
+    const columns = this.#hasInnerTotals ? [] : this.#profiles()
+    const isAmongData = (columns[labelAt]?.data ?? 0) > 0.5
+    if (isAmongData && filled.every((i) => /\d/.test(cells[i]!.text))) return 'total'
     const own = new Float64Array(2 * cells.length)
-    const filled = cells.flatMap(({ text }, i) => (i > labelAt && /[\p{L}\d]/u.test(text) ? i : []))
     if (!filled.every((i) => addNumber(cells[i]!.text, own, 2 * i))) return undefined
     const sums = filled.filter((i) =>
       ['.', ','].some((mark, reading) => {
@@ -98,8 +113,13 @@ export class TableEnd {
         return Math.abs(own[2 * i + reading]! - sum) <= tolerance
       }),
     )
-    if (sums.length === filled.length) return 'total'
-    return this.#count > 1 && sums.some((i) => own[2 * i] !== 0) ? 'subtotal' : undefined
+    const hasSum = this.#count > 1 && sums.some((i) => own[2 * i] !== 0)
+    // A longer label can be a name, such as "Total Recall".
+    if (sums.length === filled.length && (hasSum || isTotalLabel(label))) return 'total'
+    const lacksText = columns.some(
+      ({ words }, i) => words > 0.5 && !FILLED.test(cells[i]?.text ?? ''),
+    )
+    return hasSum || (lacksText && filled.length > 0) ? 'subtotal' : undefined
   }
 }
 

@@ -1,9 +1,10 @@
 // Reads a CSV or TSV table in which each row becomes a JSON object.
 //
 // An unnamed column is called column1, column2 and so on, by its position. Empty rows are skipped,
-// and a row with too few cells is rejected. Numbers keep their digits. Unless the header line is
-// given, titles above the header are skipped with a notice, as are totals and notes at the end.
-import { type Cell, CsvRows, isEmptyCell, trimmedCell } from './csv-rows.ts'
+// and numbers keep their digits. Unless the header line is given, titles above the header are
+// skipped with a notice, as are totals and notes at the end.
+import { type ColumnProfile, columnProfilesOf } from './column-profile.ts'
+import { type Cell, CsvRows, trimmedCell } from './csv-rows.ts'
 import {
   type Entry,
   excerpt,
@@ -18,8 +19,9 @@ import {
 import { ImportFormatError } from './fields.ts'
 import type { FormOption, RecordForm } from './form.ts'
 import { JoinedTables } from './joined-tables.ts'
+import { RowWidth } from './row-width.ts'
 import { type CellConverter, cellConverter, checkedDigits, type ColumnType } from './table-cells.ts'
-import { TableEnd } from './table-end.ts'
+import { TableEnd, type TableRow } from './table-end.ts'
 import { fromLine, isRule, type TableHead } from './table-head.ts'
 import { TimeColumn } from './time-column.ts'
 
@@ -45,11 +47,15 @@ export interface TableOptions {
 export function tableRows(head: TableHead, options: TableOptions): Parser {
   const { separator, titles, names } = head
   const { form, warn } = options
-  const entryOf = rowConverter(head, options)
+  const convert = rowConverter(head, options)
+  let cached: readonly ColumnProfile[] | undefined
+  const profiles = () => (cached ??= columnProfilesOf(head))
+  const width = new RowWidth(head, profiles, warn)
+  const entryOf = (row: TableRow) => orError(row.line, () => convert(width.cellsOf(row), row.line))
   const rows = new CsvRows(separator, head.line, options.maxCharacters)
   const headerLine = form.headerLine === undefined ? head.line : 'declared'
   const joined = titles && new JoinedTables(titles, warn, headerLine)
-  const end = new TableEnd(names.length)
+  const end = new TableEnd(names.length, profiles)
   const warnOnce = warningOnce(warn)
   let isFirst = true
   let isAfterGap = false
@@ -72,10 +78,10 @@ export function tableRows(head: TableHead, options: TableOptions): Parser {
       const written = joined === undefined ? row.cells : joined.cellsOf(row)
       if (written === undefined) continue
       const cells = head.isPadded ? written.map(trimmedCell) : written
-      if (end.hold({ cells, line, followsGap })) continue
-      for (const held of end.release())
-        yield orError(held.line, () => entryOf(held.cells, held.line))
-      yield orError(line, () => entryOf(cells, line))
+      const current = { cells, line, followsGap, hasLineEnd: row.hasLineEnd }
+      if (end.hold(current)) continue
+      for (const held of end.release()) yield entryOf(held)
+      yield entryOf(current)
     }
     if (isLast) yield* end.finish(warn)
   }
@@ -118,9 +124,9 @@ function rowConverter(
   })
   const valueOf = valueBuilder(columns, options.maxOmittedBytes)
   return (cells, line) => {
-    if (cells.length !== names.length) checkWidth(cells, head)
     const value = valueOf(cells)
-    const key = keyAt === undefined ? '' : checkedDigits(cells[keyAt]!.text, fields[keyAt]!)
+    const key =
+      keyAt === undefined ? '' : checkedDigits(trimmedCell(cells[keyAt]!).text, fields[keyAt]!)
     const timestamp = times?.recordTime(cells[timeAt!]!.text)
     return { line, key: key === '' ? null : { text: key }, value, timestamp }
   }
@@ -176,28 +182,16 @@ function checkNamed({ line }: TableHead, name: string): never {
 
 /** Returns the positions of the columns that an option names. */
 function indexesOf(
-  { names, line }: TableHead,
+  head: TableHead,
   option: FormOption & ('keyField' | 'timestampField' | 'numbers' | 'booleans'),
   form: RecordForm,
 ): number[] {
+  const { line } = head
+  const names = fieldNamesOf(head, [])
   return [form[option] ?? []].flat().map((name) => {
     const found = nameLike(name, names)
     if (found !== undefined) return names.indexOf(found)
     const known = listOfNames(names)
     throw new ImportFormatError(`The table has no column ${excerpt(name)}. It has ${known}.`, line)
   })
-}
-
-function checkWidth(cells: readonly Cell[], { names, separator, titles, line }: TableHead): void {
-  const isLonger = cells.length > names.length
-  if (isLonger && cells.slice(names.length).every((cell) => isEmptyCell(cell) || cell.text === ''))
-    return
-  const table = titles === undefined ? 'the table' : `the header row on line ${line}`
-  const advice = isLonger
-    ? `Put quotes around any cell that contains ${excerpt(separator)}, or set the header line`
-    : 'Add the missing cells, or remove the row if it is a note'
-  throw new ImportFormatError(
-    `the row has ${cells.length} ${cells.length === 1 ? 'cell' : 'cells'}, but ${table} has ` +
-      `${names.length}. ${advice}`,
-  )
 }

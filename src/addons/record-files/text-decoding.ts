@@ -2,6 +2,7 @@
 // wrong guess would corrupt the text.
 import { isAscii, isUtf8 } from 'node:buffer'
 import { markedEncoding } from '../../../base/file-text.ts'
+import { notUtf8Error } from './encoding-advice.ts'
 import { ImportFormatError } from './fields.ts'
 
 /** Returns the encoding of a file. A byte order mark takes precedence over the declaration. */
@@ -63,17 +64,17 @@ export function chunkDecoder(encoding: string): ChunkDecoder {
     if (text !== '') endedWithReturn = text.endsWith('\r')
     if (decoded.isValid) return yield text
     yield text.slice(0, Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1)
+    if (encoding === 'utf-8') throw notUtf8Error(decoded.bytes, line)
     throw new ImportFormatError(
       `The text is not valid ${encoding.toUpperCase()}. Save the file as UTF-8, or declare its ` +
         'encoding.',
       line,
-      encoding === 'utf-8' ? { encoding: 'windows-1252' } : undefined,
     )
   }
 }
 
 /** Invalid text has U+FFFD in place of its invalid bytes. */
-type Decode = (bytes: Buffer, isLast: boolean) => { text: string; isValid: boolean }
+type Decode = (bytes: Buffer, isLast: boolean) => { bytes: Buffer; text: string; isValid: boolean }
 
 /** A streaming TextDecoder is several times slower than this. */
 function utf8Decoder(): Decode {
@@ -93,7 +94,7 @@ function utf8Decoder(): Decode {
     )
     isFirst &&= end === 0
     rest = Buffer.from(bytes.subarray(end))
-    return { text: complete.toString(), isValid: isUtf8(complete) }
+    return { bytes: complete, text: complete.toString(), isValid: isUtf8(complete) }
   }
 }
 
@@ -106,9 +107,9 @@ function otherDecoder(encoding: string): Decode {
     const text = lenient.decode(bytes, { stream: true }) + (isLast ? lenient.decode() : '')
     try {
       strict.decode(bytes, { stream: !isLast })
-      return { text, isValid: true }
+      return { bytes, text, isValid: true }
     } catch {
-      return { text, isValid: false }
+      return { bytes, text, isValid: false }
     }
   }
 }

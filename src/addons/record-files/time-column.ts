@@ -153,6 +153,12 @@ function likelyUnitOf(epoch: string): TimestampUnit | undefined {
 function checkedUnit(epoch: string, expected: TimestampUnit): TimestampUnit {
   const likely = likelyUnitOf(epoch)
   if (likely === expected) return expected
+  if (/^(1[5-9]|20)\d\d$/.test(epoch)) {
+    throw new ImportFormatError(
+      `the timestamp ${epoch} seems to be only a year. Write a date such as 2026-12-24, or do not ` +
+        'use this field as a timestamp',
+    )
+  }
   throw new ImportFormatError(
     `the timestamp ${epoch} does not look like epoch ${UNIT_NAMES[expected]}. Declare its unit, ` +
       'or write a date such as 2026-12-24 18:00',

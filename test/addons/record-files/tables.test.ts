@@ -20,13 +20,13 @@ async function read(content: string | Buffer, form: RecordForm = {}) {
   return ways.seed
 }
 
-async function valuesOf(content: string, form: RecordForm = {}) {
+async function valuesOf(content: string | Buffer, form: RecordForm = {}) {
   const { error, records } = await read(content, form)
   return error ?? records.map(({ value }) => value).join(' ')
 }
 
 /** Returns the values with each of the options that the table's error offers. */
-async function valuesByAdvice(content: string, given: RecordForm = {}) {
+async function valuesByAdvice(content: string | Buffer, given: RecordForm = {}) {
   const form = { format: 'table', ...given } as const
   let error: unknown
   try {
@@ -103,6 +103,7 @@ test.each<[string, RecordForm?]>([
   ['A,B\nx,1\ny,2', { columns: ['a', 'b'] }],
   ['Title\n#\nx,1\ny,2', { columns: ['a', 'b'] }],
   ['a;b\nx;1\ny;2\nSumme;3,00'],
+  ['a,b\nx,1\ny,2\nAccount Total,$3.00'],
   ['a,b\nx,1\ny,2\nTotal,3\nSource: us,'],
   ['a,b\nx,1\ny,2\n\nAll numbers are estimates,'],
 ])('reads %j as its clean form', async (content, form) => {
@@ -149,6 +150,11 @@ test.each<[string, RecordForm, string[]]>([
   ],
   ['a;lat\nx;52.520', { numbers: ['lat'] }, ['{"a":"x","lat":52.520}', '{"a":"x","lat":52520}']],
   ['a\tn\nx\t1.250\ny\t12,5', { numbers: ['n'] }, ['{"a":"x","n":1250} {"a":"y","n":12.5}']],
+  [
+    't,1,2\ns,V,V\n0,5,6',
+    {},
+    ['{"s":"0","V":"5","V3":"6"}', '{"t":"s","1":"V","2":"V"} {"t":"0","1":"5","2":"6"}'],
+  ],
   ['word\nword\nword2', {}, ['{"word":"word"} {"word":"word2"}']],
 ])('offers each reading of %j', async (content, form, expected) => {
   expect(await valuesByAdvice(content, form)).toEqual(expected)
@@ -157,6 +163,9 @@ test.each<[string, RecordForm, string[]]>([
 test.each([
   ['name,land,n\nBP,UK,7\nTotal,France,7', 2],
   ['name,n\nBP,3\nEni,4\nTotal,9', 3],
+  ['film,n\nUp,0\nHeat,0\nTotal Recall,0', 3],
+  ['film,n\nUp,3\nTotal Recall,3', 2],
+  ['age,n\n1,3\n2,4\nTotal,7\n1,5\n2,5\nTotal,10', 6],
   ['name,n\nBP,3\nTotal,3\nEni,4', 3],
   ['name,n\nBP,3\nEni,', 2],
   ['name,n\n\nBP,3\n\nEni,', 2],
@@ -172,7 +181,16 @@ test.each([
 })
 
 test.each<[string, RecordForm, string]>([
-  ['a,b,c\nx,1,2\ny,2,4\nTotal,3,3', {}, 'only some of its numbers'],
+  ['a,b,c\nx,1,2\ny,2,4\nTotal,3,3', {}, 'not all of its numbers'],
+  ['id,name,n\nA,x,1\nB,y,2\nAccount Total,--,$9', {}, 'looks like a total'],
+  ['id,name,n\n1,x,1\n2,y', {}, 'may be truncated. If it is complete, add a line break'],
+  ['id,name,n\n1,x,1\n2,5\n', {}, 'the row has 2 cells'],
+  ['id,name,n\n1,x,1\n2\n', {}, 'the row has 1 cell'],
+  ['id,name,n\n1,x,1\nA remark,\n2,y,2', {}, 'the row has 2 cells'],
+  ['a,b,c\nx,y,z\nMade by Us, Inc.\n', {}, 'the row has 2 cells'],
+  ['name,n,text,k\nx,1,hi,1\ny,2,one\ntwo,2\n', {}, 'the row has 2 cells'],
+  ['name,n,text,k,m\nx,1,hi,1,1\ny,2,one\ntwo,2,\n', {}, 'If it continues line 3'],
+  ['year,n\n1850,1', { timestampField: 'year' }, 'only a year'],
   ['id,n\n4.00012E+15,a', { keyField: 'id' }, 'a spreadsheet has rounded'],
   ['id,at\na,', { timestampField: 'at' }, 'has no value'],
   ['id,at\na,NULL', { timestampField: 'at' }, 'has no value'],
@@ -184,6 +202,61 @@ test.each<[string, RecordForm, string]>([
   ['value,timestamp\na,1709649000', { format: 'records' }, 'not look like epoch milliseconds'],
 ])('names the cause for %j', async (content, form, cause) => {
   expect((await read(content, form)).error).toContain(cause)
+})
+
+test.each([
+  'day,text,sum\n11/20/2020,a,$2.11\n11/21/2020,b,-$5\nTransactions Total,"",$0.00',
+  'year,text,sum\n2020,a,2\n2021,b,5\nTotal,,EUR 9\n',
+  'id;text;sum\n1;a;2\n2;b;5\nLegende: FT = Folgetag; GZ = Zeit\n',
+])('skips the last row of %j', async (content) => {
+  const { error, records } = await read(content)
+  expect(error ?? records).toHaveLength(2)
+})
+
+test('reads the cells that rows lack at their end as empty', async () => {
+  const content = 'id,text,n\n1,a,5\n2,b\n3,c\n,more\n4,d,6'
+  expect(await valuesOf(content, { numbers: ['n'] })).toBe(
+    '{"id":"1","text":"a","n":5} {"id":"2","text":"b","n":null} {"id":"3","text":"c","n":null} ' +
+      '{"id":"","text":"more","n":null} {"id":"4","text":"d","n":6}',
+  )
+})
+
+test('offers no header row first if no row names every column', async () => {
+  const content = 'a;z;;\nb;c;d;\ne;f;g;h\ni;j;k;\nl;m;n;\n'
+  const [values] = await valuesByAdvice(content)
+  expect(values).toMatch(/^\{"column1":"a","column2":"z",.*"column4":"h"/)
+})
+
+test('accepts the name of an untitled column in options, and trims an unquoted key', async () => {
+  const form = { keyField: 'column1', numbers: ['column1'], timestampField: 'column3' }
+  const { error, records } = await read(',a,\n  7\t,x,2020-03-05', form)
+  expect(error ?? records).toMatchObject([
+    {
+      key: '7',
+      value: '{"column1":7,"a":"x","column3":"2020-03-05"}',
+      timestamp: Date.parse('2020-03-05'),
+    },
+  ])
+})
+
+test.each([
+  ['Ren\xe9', '"René" in windows-1252. ', ['René']],
+  [
+    'N\xe1zev \xc8\xe1stka',
+    '"Èástka" in windows-1252, or "Částka" in windows-1250',
+    ['Název Èástka', 'Název Částka'],
+  ],
+  ['\xbd\xbb\xd2\xd7', '"交易" in gbk', []],
+  ['\xc4\xe0\xf2\xe0', '"Дата" in windows-1251', []],
+])('shows how other encodings read %j', async (bytes, shown, offered) => {
+  const content = Buffer.from(`a,b\n${bytes},1`, 'latin1')
+  expect((await read(content)).error).toContain(shown)
+  expect(await valuesByAdvice(content)).toEqual(offered.map((a) => `{"a":"${a}","b":"1"}`))
+})
+
+test('reports a wrong encoding before a doubt about the header', async () => {
+  const { error } = await read(Buffer.from('Report,2024\na,\xe9\nx,1\ny,2', 'latin1'))
+  expect(error).toContain('not valid UTF-8')
 })
 
 test('reads null markers, and exponents that are not rounded IDs', async () => {

@@ -1,0 +1,31 @@
+// Describes the contents of a table's columns, to tell an unusual record from a note, a row of
+// totals, or a row whose cells have shifted.
+import type { Cell } from './csv-rows.ts'
+import { mentionsTotal } from './entry.ts'
+import { isData, isWord } from './header-doubts.ts'
+import type { TableHead } from './table-head.ts'
+
+export interface ColumnProfile {
+  /** The share of the records that have a number, a date or similar data in this column. */
+  readonly data: number
+  /** The share of the records that have other text in this column. */
+  readonly words: number
+}
+
+const MAX_PROFILED_ROWS = 1000
+
+/** Profiles the complete rows at the start of the table. Returns no columns if there is none. */
+export function columnProfilesOf({ names, titles, sample }: TableHead): ColumnProfile[] {
+  const rows = sample()
+    .slice(titles === undefined ? 0 : 1, MAX_PROFILED_ROWS)
+    .filter(({ cells }) => cells.length >= names.length && !mentionsTotal(labelOf(cells)))
+  if (rows.length === 0) return []
+  return names.map((_, i) => ({
+    data: rows.filter(({ cells }) => isData(cells[i]!.text.trim())).length / rows.length,
+    words: rows.filter(({ cells }) => isWord(cells[i])).length / rows.length,
+  }))
+}
+
+function labelOf(cells: readonly Cell[]): string {
+  return cells.find(({ text }) => text.trim() !== '')?.text ?? ''
+}
