@@ -7,7 +7,7 @@ import { systemRandom } from '../../base/random.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { runCommand } from './commands.ts'
 import type { CommandContext } from './shared/context.ts'
-import { inputFile } from './process/input-file.ts'
+import { inputFile, standardInput } from './process/input-file.ts'
 import { thisMachine } from './process/machine.ts'
 import { type Invocation, programAnywhere, programName } from '../platform/shell.ts'
 import { launcherSignal } from '../platform/signals.ts'
@@ -65,7 +65,7 @@ function contextOfProcess(): CommandContext {
     isInteractive: tty.isatty(0) && tty.isatty(1),
     isOutputTerminal: tty.isatty(1),
     isErrorTerminal: tty.isatty(2),
-    input: () => process.stdin,
+    input: standardInput,
     inputFile,
     ready: notifyLauncher,
     tellLauncher,

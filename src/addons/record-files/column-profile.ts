@@ -1,8 +1,9 @@
 // Describes the contents of a table's columns, to tell an unusual record from a note, a row of
 // totals, or a row whose cells have shifted.
+import { maxOf } from '../../../base/arrays.ts'
 import type { Cell } from './csv-rows.ts'
 import { mentionsTotal } from './entry.ts'
-import { isData, isWord } from './header-doubts.ts'
+import { filledWidth, isData, isWord } from './header-doubts.ts'
 import type { TableHead } from './table-head.ts'
 
 export interface ColumnProfile {
@@ -10,6 +11,7 @@ export interface ColumnProfile {
   readonly data: number
   /** The share of the records that have other text in this column. */
   readonly words: number
+  readonly maxLength: number
 }
 
 const MAX_PROFILED_ROWS = 1000
@@ -19,10 +21,13 @@ export function columnProfilesOf({ names, titles, sample }: TableHead): ColumnPr
   const rows = sample()
     .slice(titles === undefined ? 0 : 1, MAX_PROFILED_ROWS)
     .filter(({ cells }) => cells.length >= names.length && !mentionsTotal(labelOf(cells)))
+    // A row that fills only its first cell may be a note.
+    .filter(({ cells }) => filledWidth(cells) > 1)
   if (rows.length === 0) return []
   return names.map((_, i) => ({
     data: rows.filter(({ cells }) => isData(cells[i]!.text.trim())).length / rows.length,
     words: rows.filter(({ cells }) => isWord(cells[i])).length / rows.length,
+    maxLength: maxOf(rows.map(({ cells }) => cells[i]!.text.length)),
   }))
 }
 

@@ -86,6 +86,7 @@ export function checkIsOneColumn({ first, rest }: TableSample): void {
   const width = words.at(-1)!.length
   if (lines.length < 3 || width < 2 || words.slice(1).some((row) => row.length !== width)) return
   if (words[0]!.length < Math.max(2, width - 1) || !words.at(-1)!.some(isData)) return
+  if (isoDateIn(lines.at(-1)!) !== undefined) return
   const isAligned = lines.some((line) => line.includes('  '))
   throw new ImportFormatError(
     isAligned
@@ -152,15 +153,28 @@ function checkLaterHeader({ first, rest }: TableSample): void {
     headerLine: last.line,
     ...(needsNames && { columns: usableNames(names) }),
   }
+  const columns = dataColumnsOf(rest.slice(at + 1))
+  // A single word among numbers, as in a list of settings, is more often a value than a unit.
+  const isLikelyRecord =
+    at === 0 &&
+    !hasData(first) &&
+    columns.length === 1 &&
+    last.cells.length === first.cells.length &&
+    [first, last].every((row) => filledCount(row) === row.cells.length)
+  const fixes = [fix, { headerLine: first.line }]
   // Without a column of data, only its width makes a row look like a header.
-  const mayHaveNone = dataColumnsOf(rest.slice(at + 1)).length === 0
+  const mayHaveNone = columns.length === 0
   const isOutgrown = rest.some(({ cells }) => filledWidth(cells) > names.length)
   throw new ImportFormatError(
     `Both this row and line ${last.line} may be header rows. The records start below the header ` +
       `line${mayHaveNone ? ', which is 0 if the table has no header row' : ''}. ` +
       `Line ${last.line} has ${listOfNames(titlesOf(last))}.`,
     first.line,
-    ...(mayHaveNone && isOutgrown ? [{ headerLine: 0 }, fix] : [fix, { headerLine: first.line }]),
+    ...(mayHaveNone && isOutgrown
+      ? [{ headerLine: 0 }, fix]
+      : isLikelyRecord
+        ? fixes.toReversed()
+        : fixes),
   )
 }
 

@@ -13,6 +13,8 @@ export interface ColumnType {
   readonly unit?: TimestampUnit
   /** The value of an empty cell. An omitted field gets the default of its schema. */
   readonly empty: 'text' | 'null' | 'omitted'
+  /** Whether the field always has a value, so that a null marker would become its default. */
+  readonly rejectsNull?: boolean
 }
 
 /** Returns the cell as JSON, or undefined if the field is omitted. Throws ImportFormatError. */
@@ -38,7 +40,7 @@ const MAX_NUMBER_LENGTH = 1000
 
 export function cellConverter(
   name: string,
-  { kind, empty, unit = 'ms' }: ColumnType,
+  { kind, empty, unit = 'ms', rejectsNull }: ColumnType,
   style: CellStyle,
 ): CellConverter {
   if (kind === 'text') return (text) => (text === '' ? EMPTY[empty] : quoted(text))
@@ -78,7 +80,14 @@ export function cellConverter(
   }[kind]
   return (written) => {
     const text = written.trim()
-    return text === '' || isNullMarker(text) ? EMPTY[empty] : convert(text)
+    if (text === '') return EMPTY[empty]
+    if (!isNullMarker(text)) return convert(text)
+    return rejectsNull === true
+      ? reject(
+          text,
+          'marks a missing value, but its field cannot be null. Make the field optional, or fill in the cell',
+        )
+      : EMPTY[empty]
   }
 }
 

@@ -67,9 +67,20 @@ export class TableEnd {
 
   /** Reports the rows that are skipped. Yields an error for one that may be a record. */
   *finish(warn: Warn): Generator<ImportFormatError> {
-    for (const { kind, cells, line } of this.#held) {
+    const held = this.#held
+    // Notes can have a short heading, so most of the rows decide for all.
+    const isUnclear =
+      held[0]?.kind === 'note' &&
+      held.filter((row) => this.#mayBeRecord(row)).length > held.length / 2
+    for (const { kind, cells, line } of held) {
       if (kind === 'total') warn('Skipping the last row, which has the totals.', line)
-      else if (kind === 'note') warn(`Skipping ${excerpt(cells[0]!.text)} as a note.`, line)
+      else if (isUnclear) {
+        yield new ImportFormatError(
+          `${excerpt(cells[0]!.text)} may start a note or a record. Remove the notes at the end, ` +
+            'or move a row with more values below the records.',
+          line,
+        )
+      } else if (kind === 'note') warn(`Skipping ${excerpt(cells[0]!.text)} as a note.`, line)
       else {
         yield new ImportFormatError(
           'The last row looks like a total, but not all of its numbers are sums. ' +
@@ -78,6 +89,14 @@ export class TableEnd {
         )
       }
     }
+  }
+
+  /** Whether a row that is placed like a note has all cells, and its text suits its column. */
+  #mayBeRecord({ cells }: TableRow): boolean {
+    const { text } = cells[0]!
+    if (cells.length < this.#width || NOTE_START.test(text)) return false
+    const [column] = this.#profiles()
+    return column === undefined || (column.words > 0 && text.length <= 2 * column.maxLength)
   }
 
   #kindOf({ cells, followsGap }: TableRow): HeldRow['kind'] | undefined {
@@ -102,6 +121,7 @@ export class TableEnd {
     const columns = this.#hasInnerTotals ? [] : this.#profiles()
     const isAmongData = (columns[labelAt]?.data ?? 0) > 0.5
     if (isAmongData && filled.every((i) => /\d/.test(cells[i]!.text))) return 'total'
+    if (filled.length === 0) return undefined
     const own = new Float64Array(2 * cells.length)
     if (!filled.every((i) => addNumber(cells[i]!.text, own, 2 * i))) return undefined
     const sums = filled.filter((i) =>
@@ -119,7 +139,7 @@ export class TableEnd {
     const lacksText = columns.some(
       ({ words }, i) => words > 0.5 && !FILLED.test(cells[i]?.text ?? ''),
     )
-    return hasSum || (lacksText && filled.length > 0) ? 'subtotal' : undefined
+    return hasSum || lacksText ? 'subtotal' : undefined
   }
 }
 

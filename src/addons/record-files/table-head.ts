@@ -2,7 +2,7 @@
 // readings, it names the option that decides.
 import { maxOf } from '../../../base/arrays.ts'
 import { CsvRows, declaredSeparator, isEmptyCell, type Row, SEPARATORS } from './csv-rows.ts'
-import { excerpt, orError, type Warn } from './entry.ts'
+import { excerpt, isNullMarker, orError, type Warn } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
 import type { RecordForm } from './form.ts'
 import {
@@ -62,14 +62,8 @@ export function tableHeadIn(
   if (isWhole && beginning.trim() === '') return undefined
   const named = declaredSeparator(/^.*/.exec(beginning)![0])
   const topLine = named === undefined ? 1 : 2
-  const commentLine = form.headerLine ? undefined : lastCommentLine(beginning, topLine)
   const declared = form.separator ?? named ?? (form.columns?.length === 1 ? '' : undefined)
-  const below = readingOf(
-    start,
-    form.headerLine || (commentLine ?? topLine - 1) + 1,
-    declared,
-    form,
-  )
+  const { commentLine, below } = belowComments(start, topLine, declared, form)
   const isDetected = form.headerLine === undefined && form.columns === undefined
   const reading =
     (isDetected && commentLine !== undefined && withCommentHeader(start, commentLine, below)) ||
@@ -94,6 +88,24 @@ export function tableHeadIn(
   let all: readonly Row[] | undefined
   const sample = () => (all ??= rowsOf(start, separator, first.line, Infinity))
   return { separator, names, titles, line: first.line, isPadded, sample }
+}
+
+/** Returns the line of the last comment at the top, and the table below it. */
+function belowComments(
+  start: TableStart,
+  topLine: number,
+  declared: string | undefined,
+  form: RecordForm,
+): { commentLine?: number; below: SeparatorCandidate } {
+  const from = (line: number) => readingOf(start, line, declared, form)
+  const commentLine = form.headerLine ? undefined : lastCommentLine(start.beginning, topLine)
+  if (commentLine === undefined) return { below: from(form.headerLine || topLine) }
+  const below = from(commentLine + 1)
+  const hasNoHeader = form.headerLine === 0 || form.columns !== undefined
+  const comment = hasNoHeader ? commentWithColumns(start, commentLine, below) : undefined
+  const isRecord =
+    comment !== undefined && comment.cells.length > 1 && hasData(comment) && !isProse(comment)
+  return isRecord ? { below: from(topLine) } : { commentLine, below }
 }
 
 function readingOf(
@@ -133,20 +145,38 @@ function withCommentHeader(
   line: number,
   below: SeparatorCandidate,
 ): SeparatorCandidate | undefined {
-  const { separator, first, rest } = below
-  const [comment] = rowsOf(start, separator, line, 1)
-  const width = filledWidth(first.cells)
-  if (comment?.line !== line || first.line > line + 1 || width < 2) return undefined
-  if (filledWidth(comment.cells) < width || comment.cells.length !== first.cells.length)
-    return undefined
+  const { first, rest } = below
+  const comment = commentWithColumns(start, line, below)
+  if (comment === undefined) return undefined
+  if (first.line > line + 1 || filledWidth(first.cells) < 2) {
+    if (!hasData(first) || isProse(comment)) return undefined
+    const message = 'This comment may be the header row, or the table may have none.'
+    throw new ImportFormatError(message, line, { headerLine: line }, { headerLine: 0 })
+  }
   if (hasData(first)) return { ...below, first: comment, rest: [first, ...rest] }
-  if (rest.filter(hasData).length > rest.length / 2) return undefined
+  if (isProse(comment) && rest.filter(hasData).length > rest.length / 2) return undefined
+  const fixes = [{ headerLine: first.line }, { headerLine: line }]
   throw new ImportFormatError(
     `The header row may be this comment or line ${first.line}.`,
     line,
-    { headerLine: first.line },
-    { headerLine: line },
+    ...(titlesOf(first).some(isNullMarker) ? fixes.toReversed() : fixes),
   )
+}
+
+/** Returns the comment on a line as a row, if it has a cell for each column of the table. */
+function commentWithColumns(
+  start: TableStart,
+  line: number,
+  { separator, first }: SeparatorCandidate,
+): Row | undefined {
+  const [comment] = rowsOf(start, separator, line, 1)
+  if (comment?.line !== line || comment.cells.length !== first.cells.length) return undefined
+  return filledWidth(comment.cells) < filledWidth(first.cells) ? undefined : comment
+}
+
+/** In a sentence, a space follows each comma. */
+function isProse({ cells }: Row): boolean {
+  return cells.length > 1 && cells.slice(1).every(({ text }) => text.startsWith(' '))
 }
 
 function hasHeader(sample: TableSample, { headerLine, columns }: RecordForm): boolean {

@@ -22,11 +22,14 @@ const COMPACT = new RegExp(
     String.raw`(?:T?([01]\d|2[0-3])([0-5]\d)?([0-5]\d)?Z?)?$`,
 )
 const YEAR_LAST = /^(\d\d?)[/-](\d\d?)[/-](\d{4}(?!\d).*)$/
+const YEAR_LAST_OR_DOTTED = /^(\d\d?)[/.-](\d\d?)[/.-](\d{4}(?!\d).*)$/
 const MAX_TIME_LENGTH = 100
 
 export class TimeColumn {
   readonly #unit: TimestampUnit | undefined
   #order: DateOrder | undefined
+  /** A date with periods starts with the day, unless the other order is declared. */
+  readonly #yearLast: RegExp
   /** For each number of digits, whether the first such value was a date. */
   readonly #areDates = new Map<number, boolean>()
 
@@ -34,6 +37,7 @@ export class TimeColumn {
   constructor({ timestampUnit, dateOrder }: RecordForm, sample: readonly string[] = []) {
     this.#unit = timestampUnit
     this.#order = dateOrder
+    this.#yearLast = dateOrder === 'mdy' ? YEAR_LAST_OR_DOTTED : YEAR_LAST
     for (const text of sample) this.#order ??= orderOf(text.trim())
   }
 
@@ -51,7 +55,7 @@ export class TimeColumn {
     const relativeMs = relativeMsIn(text)
     if (relativeMs !== undefined) return { timestamp: relativeMs, isRelative: true }
     if (/^-[\d.,]+$/.test(text)) throw new ImportFormatError(negativeTimeMessage(text))
-    const timestamp = this.#isEpoch(text)
+    const timestamp = this.#isEpoch(text, this.#unit !== undefined)
       ? Number(countOf(text, this.#unit ?? checkedUnit(text, 'ms'), 'ms'))
       : Number(
           parseInstant(this.#dateText(text).replace(/(\.\d{3})\d+/, '$1'), 3) ?? this.#reject(text),
@@ -66,7 +70,7 @@ export class TimeColumn {
    * meant for another column, so it applies only to other numbers. Throws ImportFormatError.
    */
   instant(text: string, unit: TimestampUnit): string {
-    if (!this.#isEpoch(text)) {
+    if (!this.#isEpoch(text, this.#unit !== undefined && hasUnit(text, this.#unit))) {
       const date = this.#dateText(text)
       if (parseInstant(date, 9) === undefined) this.#reject(text)
       const [, minutes, seconds = ':00', hours, rest] =
@@ -87,9 +91,10 @@ export class TimeColumn {
     throw new ImportFormatError(`${excerpt(text)} has a time of day, but its field is a date`)
   }
 
-  #isEpoch(text: string): boolean {
+  /** Unless it is declared as an epoch number, a value such as 20261224 is a date. */
+  #isEpoch(text: string, isDeclared: boolean): boolean {
     if (!EPOCH.test(text) && !GROUPED.test(text)) return false
-    if (this.#unit !== undefined) return true
+    if (isDeclared) return true
     if (!this.#areDates.has(text.length)) this.#areDates.set(text.length, COMPACT.test(text))
     return !this.#areDates.get(text.length)
   }
@@ -100,7 +105,7 @@ export class TimeColumn {
     const [, year, month, day, hours = '00', minutes = '00', seconds = '00'] =
       COMPACT.exec(text) ?? []
     if (year !== undefined) return `${year}-${month}-${day}T${hours}:${minutes}:${seconds}`
-    const [, first, second, rest] = YEAR_LAST.exec(text) ?? []
+    const [, first, second, rest] = this.#yearLast.exec(text) ?? []
     if (rest === undefined) return isoDateIn(text) ?? this.#reject(text)
     this.#order ??= orderOf(text)
     if (this.#order === undefined && Number(first) !== Number(second)) {
@@ -148,6 +153,10 @@ function likelyUnitOf(epoch: string): TimestampUnit | undefined {
   return length % 3 === 2
     ? undefined
     : (['s', 'ms', 'us', 'ns'] as const)[Math.floor(length / 3) - 3]
+}
+
+function hasUnit(text: string, unit: TimestampUnit): boolean {
+  return EPOCH.test(text) && likelyUnitOf(text) === unit
 }
 
 function checkedUnit(epoch: string, expected: TimestampUnit): TimestampUnit {

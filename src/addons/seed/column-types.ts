@@ -19,14 +19,21 @@ export function columnTypesOf(
   if (schema.type === 'PROTOBUF') {
     const { names } = formats.chooseMessage(formats.messagesOf(schema.model), message).type
     return new Map(
-      Array.from(names, ([name, field]) => [name, { kind: protobufKind(field), empty: 'omitted' }]),
+      Array.from(names, ([name, field]) => [
+        name,
+        {
+          kind: protobufKind(field),
+          empty: 'omitted',
+          rejectsNull: !field.hasPresence && !field.isRepeated,
+        },
+      ]),
     )
   }
   const { root } = schema.model
   if (schema.type === 'JSON') return jsonTypes(root)
   const record = root as AvroType
   if (record.kind !== 'record') return new Map()
-  return new Map(Array.from(record.fields, ([name, { type }]) => [name, avroType(type)]))
+  return new Map(Array.from(record.fields, ([name, { type }]) => [name, avroColumnType(type)]))
 }
 
 /** A cell that may be text stays text. */
@@ -34,6 +41,11 @@ function typeOf(kinds: readonly Kind[], isNullable: boolean): ColumnType {
   const widest = (['text', 'number'] as const).find((each) => kinds.includes(each))
   const kind = widest ?? kinds[0] ?? 'text'
   return { kind, empty: isNullable ? 'null' : kind === 'text' ? 'text' : 'omitted' }
+}
+
+function avroColumnType(type: AvroType): ColumnType {
+  const found = avroType(type)
+  return { ...found, rejectsNull: found.empty === 'omitted' }
 }
 
 function avroType(type: AvroType): ColumnType {
@@ -98,7 +110,11 @@ function jsonTypes(root: unknown): Map<string, ColumnType> {
     const properties = member(part, 'properties')
     for (const [name, property] of isMap(properties) ? properties : []) {
       const choices = partsOf(property, root)
-      const kinds = choices.flatMap(jsonKinds)
+      const all = choices.flatMap(jsonKinds)
+      // A time is a string, so among other choices it stays text.
+      const kinds = all.map((kind) =>
+        new Set(all).size > 1 && (kind === 'instant' || kind === 'day') ? 'text' : kind,
+      )
       const isNullable = choices.flatMap((choice) => member(choice, 'type')).includes('null')
       if (!types.has(String(name))) types.set(String(name), typeOf(kinds, isNullable))
     }

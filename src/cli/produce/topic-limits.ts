@@ -16,6 +16,9 @@ export interface TopicLimits {
   readonly maxPastMs: number
 }
 
+/** A record's attributes, deltas and lengths take at least this many bytes. */
+const MIN_RECORD_OVERHEAD = 7
+
 export const KEY_ADVICE =
   'A compacted topic needs keys. Set them with --key, --key-field or --key-separator.'
 export const TIMESTAMP_ADVICE =
@@ -76,7 +79,8 @@ export function violationOf(
     const when = timestamp > nowMs ? 'future' : 'past'
     return `The timestamp ${timestamp} is too far in the ${when}. ${TIMESTAMP_ADVICE}`
   }
-  let bytes = RECORD_BATCH_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0)
+  let bytes =
+    RECORD_BATCH_OVERHEAD + MIN_RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0)
   for (const header of record.headers ?? [])
     bytes += header.key.length + (header.value?.length ?? 0)
   return bytes > limits.maxBytes ? sizeAdvice(value) : undefined

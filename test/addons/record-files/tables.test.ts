@@ -155,6 +155,28 @@ test.each<[string, RecordForm, string[]]>([
     {},
     ['{"s":"0","V":"5","V3":"6"}', '{"t":"s","1":"V","2":"V"} {"t":"0","1":"5","2":"6"}'],
   ],
+  [
+    '# a,b\nx,NA\ny,3\nz,4',
+    {},
+    [
+      '{"# a":"x","b":"NA"} {"# a":"y","b":"3"} {"# a":"z","b":"4"}',
+      '{"x":"y","NA":"3"} {"x":"z","NA":"4"}',
+    ],
+  ],
+  [
+    '# a,b\nx,\ny,3',
+    {},
+    [
+      '{"# a":"x","b":""} {"# a":"y","b":"3"}',
+      '{"column1":"x","column2":""} {"column1":"y","column2":"3"}',
+    ],
+  ],
+  ['# of orders\n1', {}, ['{"# of orders":"1"}', '{"column1":"1"}']],
+  [
+    'k,v\nhost,here\nport,80',
+    {},
+    ['{"k":"host","v":"here"} {"k":"port","v":"80"}', '{"k":"port","v":"80"}'],
+  ],
   ['word\nword\nword2', {}, ['{"word":"word"} {"word":"word2"}']],
 ])('offers each reading of %j', async (content, form, expected) => {
   expect(await valuesByAdvice(content, form)).toEqual(expected)
@@ -166,6 +188,9 @@ test.each([
   ['film,n\nUp,0\nHeat,0\nTotal Recall,0', 3],
   ['film,n\nUp,3\nTotal Recall,3', 2],
   ['age,n\n1,3\n2,4\nTotal,7\n1,5\n2,5\nTotal,10', 6],
+  ['name,mail\nAnn,a@x.de\nSuma,', 2],
+  ['word,meaning\ncat,Katze\nsum,\ndog,', 3],
+  ['created at\n2024-03-05 10:00\n2024-03-06 11:00', 2],
   ['name,n\nBP,3\nTotal,3\nEni,4', 3],
   ['name,n\nBP,3\nEni,', 2],
   ['name,n\n\nBP,3\n\nEni,', 2],
@@ -190,6 +215,8 @@ test.each<[string, RecordForm, string]>([
   ['a,b,c\nx,y,z\nMade by Us, Inc.\n', {}, 'the row has 2 cells'],
   ['name,n,text,k\nx,1,hi,1\ny,2,one\ntwo,2\n', {}, 'the row has 2 cells'],
   ['name,n,text,k,m\nx,1,hi,1,1\ny,2,one\ntwo,2,\n', {}, 'If it continues line 3'],
+  ['id,mail\nann,a@x.de\n\ncy,\ndi,', {}, 'may start a note or a record'],
+  ['task,owner\nbuy milk,Ann\n* call Bob,\nfix it,\npay,', {}, 'may start a note or a record'],
   ['year,n\n1850,1', { timestampField: 'year' }, 'only a year'],
   ['id,n\n4.00012E+15,a', { keyField: 'id' }, 'a spreadsheet has rounded'],
   ['id,at\na,', { timestampField: 'at' }, 'has no value'],
@@ -259,6 +286,11 @@ test('reports a wrong encoding before a doubt about the header', async () => {
   expect(error).toContain('not valid UTF-8')
 })
 
+test('keeps records that start with # in a table without a header', async () => {
+  const { records } = await read('#general,1\n# random,2\nx,4', { columns: ['a', 'b'] })
+  expect(records).toHaveLength(3)
+})
+
 test('reads null markers, and exponents that are not rounded IDs', async () => {
   const content = 'id,n\n1E+10,NA\nNA,NULL\n1e+15,\\N\n4,4.00012E+15'
   expect(await valuesOf(content, { keyField: 'id', numbers: ['n'] })).toBe(
@@ -274,6 +306,7 @@ test.each<[string, string, RecordForm?]>([
   ['5/6/2006 12:05 AM\nb,5/19/2006', '2006-05-06T00:05Z'],
   ['5/6/2006 1:05:09 pm\nb,19/5/2006', '2006-06-05T13:05:09Z'],
   ['5/6/2006', '2006-06-05T00:00Z', { dateOrder: 'dmy' }],
+  ['01.02.2020', '2020-01-02T00:00Z', { dateOrder: 'mdy' }],
   ['Sun Dec 04 04:47:44 2005', '2005-12-04T04:47:44Z'],
   ['Sun Dec  4 04:47:44 UTC 2005', '2005-12-04T04:47:44Z'],
   ['10/Oct/2000:13:55:36 -0700', '2000-10-10T20:55:36Z'],
@@ -324,6 +357,22 @@ test.each(Object.entries(SCHEMAS))(
     expect(await encoded('id,at\n1,NA')).toEqual(await encoded('id,at\n1,'))
     await expect(encoded('id,at\n1,1726444800')).rejects.toThrow('timestampUnit: s')
     expect(await encoded('id,at\n1,1726444800', 'timestampUnit: s')).toEqual(clean)
+    expect(await encoded('id,at\n1,20240916', 'timestampUnit: s')).toEqual(clean)
+    if (name !== 's.json') await expect(encoded('id,at\nNaN,')).rejects.toThrow('cannot be null')
     await expect(encoded('id,at\n4.00012E+15,')).rejects.toThrow('a spreadsheet has rounded')
+  },
+)
+
+test.each([[{ type: 'integer' }], [{ type: 'string', format: 'date' }]])(
+  'keeps a time as text if its JSON Schema field can also be %j',
+  async (other) => {
+    const at = { anyOf: [other, { type: 'string', format: 'date-time' }] }
+    const { topics } = await load({
+      'seed.yaml':
+        'schemas: {t-value: s.json}\ntopics: {t: {records: {file: data, format: table}}}',
+      's.json': JSON.stringify({ properties: { at } }),
+      data: 'id,at\na,2024-03-05T10:00:00Z',
+    })
+    expect(text(topics[0].data.records[0].value.subarray(5))).toContain('"2024-03-05T10:00:00Z"')
   },
 )

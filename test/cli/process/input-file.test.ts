@@ -1,0 +1,28 @@
+import { spawnSync } from 'node:child_process'
+import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+
+const MODULE = new URL('../../../src/cli/process/input-file.ts', import.meta.url)
+const PROGRAM = `
+  import { inputFile, standardInput } from ${JSON.stringify(MODULE.href)}
+  for (const input of [inputFile(), inputFile(), standardInput()])
+    for await (const chunk of input) process.stdout.write(chunk)`
+
+test('every reading of a redirected file starts where the shell has stopped reading', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'samsa-input-'))
+  writeFileSync(join(directory, 'input'), 'title\nrow\n')
+  const file = openSync(join(directory, 'input'), 'r')
+  onTestFinished(() => {
+    closeSync(file)
+    rmSync(directory, { recursive: true })
+  })
+  readSync(file, Buffer.alloc('title\n'.length))
+  const { stdout, stderr } = spawnSync(
+    process.execPath,
+    ['--import', 'tsx', '--input-type=module', '--eval', PROGRAM],
+    { stdio: [file, 'pipe', 'pipe'], encoding: 'utf8' },
+  )
+  expect(stdout, stderr).toBe('row\n'.repeat(3))
+})
