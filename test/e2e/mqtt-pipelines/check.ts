@@ -12,7 +12,6 @@ export interface Outcome {
 /** A result may differ from that of a fresh run only with a message that names the disturbance. */
 const CAUSES = {
   reset: /topics were deleted while the application was running/,
-  'edited route': /is new, and skips the records/,
   'undone edit': /has missed records/,
   rewind: /offset of \S+ was reset/,
 }
@@ -83,14 +82,19 @@ export async function check(generated: Scenario, options: PipelineOptions): Prom
     },
     async 'undone edit'() {
       await pipeline.startApplication({ isEdited: true })
-      await pipeline.publish(after.slice(0, 3))
+      // A refused edit has changed nothing, so the first topology continues with all readings.
+      const count = pipeline.hasFailed ? 0 : 3
+      await pipeline.publish(after.slice(0, count))
       await pipeline.takeMessages()
       pipeline.warnings.length = 0
       await pipeline.startApplication()
-      await pipeline.publish(after.slice(3))
-      const earlier = resultsOf([...before, ...after.slice(0, 3)]).length
+      await pipeline.publish(after.slice(count))
+      const earlier = resultsOf([...before, ...after.slice(0, count)]).length
       const results = resultsOf([...before, ...after]).slice(earlier)
-      return differenceOf(await pipeline.takeMessages(), [...echoesOf(after.slice(3)), ...results])
+      return differenceOf(await pipeline.takeMessages(), [
+        ...echoesOf(after.slice(count)),
+        ...results,
+      ])
     },
     async rewind() {
       await pipeline.rewind()
@@ -98,8 +102,13 @@ export async function check(generated: Scenario, options: PipelineOptions): Prom
       await pipeline.settle()
       // A fresh run would load the global table first, and merge the other topics by timestamp.
       const rank = ({ topic }: Reading) => Number(topic !== 'global')
-      const results = resultsOf(before.toSorted((a, b) => rank(a) - rank(b)))
-      return differenceOf((await pipeline.takeMessages()).sort(), results.sort())
+      const replayed = before.toSorted((a, b) => rank(a) - rank(b))
+      const messages = (await pipeline.takeMessages()).sort()
+      const difference = differenceOf(messages, resultsOf(replayed).sort())
+      if (!generated.plan.steps.some(({ operator }) => operator === 'joinTable')) return difference
+      // As in Kafka Streams, a repeated record is joined with the table's current row.
+      const onState = resultsOf([...before, ...replayed]).slice(resultsOf(before).length)
+      return difference && differenceOf(messages, onState.sort())
     },
   }
   let kind = 'driver and broker'

@@ -151,6 +151,7 @@ export class Pipeline {
   async startApplication({ isEdited = false } = {}): Promise<void> {
     const { samsa, stateDir } = this.#options
     await this.application?.close()
+    this.hasFailed = false
     const failed = (error: Error) => {
       this.hasFailed = true
       this.warnings.push(error.message)

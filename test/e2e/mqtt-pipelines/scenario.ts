@@ -99,20 +99,16 @@ export function topologyOf(library: Library, { plan, mistake }: Scenario, isEdit
 /** Returns the [key, value] pairs in `out`, or null if the driver rejects the topology. */
 export function runInDriver(library: Library, scenario: Scenario, readings: Reading[]) {
   const { string } = library.Serdes
-  const emitWarning = process.emitWarning.bind(process)
-  let isRejected = false
-  process.emitWarning = (warning) => void (isRejected ||= /would fail/.test(String(warning)))
   try {
     const driver = new library.TopologyTestDriver(topologyOf(library, scenario), {
       unreadableRecords: 'skip',
     })
     for (const { topic, key, payload } of readings)
       driver.createInputTopic(topic, string, string).pipeInput(key, payload || null)
-    return isRejected ? null : driver.createOutputTopic('out', string, string).readKeyValuesToList()
+    return driver.createOutputTopic('out', string, string).readKeyValuesToList()
   } catch (error) {
-    if (error.code === 'PROCESSING_FAILED') return null
+    if (error.code === 'PROCESSING_FAILED' || /Invalid output topic/.test(error.message))
+      return null
     throw error
-  } finally {
-    process.emitWarning = emitWarning
   }
 }
