@@ -48,6 +48,9 @@ test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i',
   /** The outbound routes that have ever run, with the records that wait for their return. */
   const known = new Map<string, { level: string; topic: string; waiting: (() => void)[] }>()
   let running = new Set<string>()
+  const hasRun = new Set<string>()
+  /** The values of each Kafka topic's records. */
+  const values = new Map<string, string[]>()
   function applyRoutes() {
     const before = running
     running = new Set(history.active('out').map(({ level, topic }) => `${level} ${topic}`))
@@ -56,17 +59,22 @@ test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i',
     for (const name of before) {
       if (!running.has(name) && added.includes(name.split(' ')[1])) known.delete(name)
     }
-    for (const { level, topic } of history.active('out')) {
+    const gone = [...before].filter((name) => !running.has(name)).map((name) => name.split(' ')[1])
+    for (const { level, topic, retain } of history.active('out')) {
       const name = `${level} ${topic}`
+      const isFromBeginning = retain && !hasRun.has(name) && !gone.includes(topic)
+      for (const value of isFromBeginning ? (values.get(topic) ?? []) : []) {
+        for (const { owed } of subscribersOf(level)) owed.set(`${level}/d ${value}`, topic)
+      }
+      hasRun.add(name)
       for (const owe of known.get(name)?.waiting ?? []) owe()
       known.set(name, { level, topic, waiting: [] })
     }
   }
-  const newest = new Map<string, string>()
   async function produce(topic) {
     const value = `v${steps.push(`produce to ${topic}`)}`
     await world.write(topic, [`d ${value}`])
-    newest.set(topic, value)
+    values.set(topic, [...(values.get(topic) ?? []), value])
     for (const [name, route] of known) {
       if (route.topic !== topic) continue
       const subscribers = subscribersOf(route.level)
@@ -88,7 +96,9 @@ test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i',
   async function lose(topic) {
     await passing(bench, deleteTopics(client, [topic]))
     await passing(bench, createTopics(client, specsOf([topic])))
-    newest.delete(topic)
+    values.delete(topic)
+    for (const name of hasRun)
+      if (name.endsWith(` ${topic}`) && !running.has(name)) hasRun.delete(name)
     for (const [name, route] of known)
       if (route.topic === topic && !running.has(name)) known.delete(name)
     // The guarantee lasts only while Kafka has the record.
@@ -123,12 +133,12 @@ test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i',
     applyRoutes()
     await pass(250)
     for (const { level, topic, retain } of history.active('out')) {
-      if (!retain || !newest.has(topic) || history.isRenamed) continue
+      if (!retain || !values.has(topic) || history.isRenamed) continue
       const reader = await device().connect('reader')
       await reader.subscribe(`${level}/d`)
       await pass(20)
       reader.link.destroy(null)
-      const expected = `${level}/d ${newest.get(topic)}`
+      const expected = `${level}/d ${values.get(topic)!.at(-1)}`
       check(reader.messages.join() === expected, `${reader.messages} is retained, not ${expected}`)
     }
   }

@@ -158,6 +158,30 @@ test.each([
   )
 })
 
+test('a second bridge with the default ID stops before it changes the session', async () => {
+  const { start, pass, done, mqtt, lines, delivered, warnings } = await prepareBridge()
+  const first = start(['door/+ => doors'], { isDefaultId: true })
+  await pass(2000)
+  const second = start(['lamp/+ => lamps'], { isDefaultId: true })
+  const values = Array.from({ length: 40 }, (_, i) => `${i}`)
+  for (const value of values) {
+    mqtt.publish('door/a', value)
+    await pass(100)
+  }
+  expect(lines.filter(({ level }) => level === 'error')).toMatchObject([
+    { text: expect.stringMatching(/Another running bridge.*--client-id/) },
+  ])
+  expect([await delivered(), [...mqtt.subscribed]]).toEqual([values, ['door/+']])
+  expect(warnings().join()).not.toContain('dead-letter')
+
+  await done(Promise.all([first.stop(), second.stop()]))
+  mqtt.publish('door/a', 'queued')
+  lines.length = 0
+  start(['door/+ => doors', 'lamp/+ => lamps'], { isDefaultId: true })
+  await pass(2000)
+  expect([warnings(), (await delivered()).at(-1)]).toEqual([[], 'queued'])
+})
+
 test('a bridge that may not save its routes says so once, and works', async () => {
   const { run, faults, command, mqtt } = await afterOneCommand()
   faults.add({ api: 'Produce', then: { error: 'TOPIC_AUTHORIZATION_FAILED' } })

@@ -13,6 +13,7 @@ import { commitsOf, routesWithRecords } from './earlier-runs.ts'
 import { EchoFilter } from './echo-filter.ts'
 import type { Traffic } from '../forwarder.ts'
 import { GroupGuard } from './group-guard.ts'
+import { IdProbe } from './id-probe.ts'
 import { KafkaSide, type KafkaSideOptions } from '../kafka-side.ts'
 import { OutboundPublisher } from './outbound-publisher.ts'
 import type { OutwardRoute } from '../outward-routes.ts'
@@ -23,7 +24,7 @@ import { RetainedImports } from './retained-imports.ts'
 import { RoutePositions } from './route-positions.ts'
 import { inboundRoutes, inputsOf, outboundRoutes, type Route } from '../routes.ts'
 import { SavedRoutes } from './saved-routes.ts'
-import { covers, isShared, overlap, withoutShare } from '../protocol/topic-filter.ts'
+import { covers, isShared } from '../protocol/topic-filter.ts'
 
 export interface BridgeOptions extends KafkaSideOptions {
   readonly mqtt: {
@@ -75,6 +76,7 @@ class Bridge implements RunningBridge {
   readonly #saved: SavedRoutes
   #isStopped = false
   #echoFilter: EchoFilter | undefined
+  #probe: IdProbe | undefined
   #remote: RemoteBroker | undefined
   #outbound: OutboundPublisher | undefined
 
@@ -118,9 +120,8 @@ class Bridge implements RunningBridge {
     const subscribed = [...inboundRoutes(routes), ...(lastIn ?? [])]
     const published = lastOut ?? (hasRun ? outboundRoutes(routes) : [])
     const echoFilter = (this.#echoFilter = new EchoFilter(mqtt.clientId, subscribed, published))
-    this.#startOutbound(echoFilter, lastOut)
     const lastFilters = filtersOf(lastIn ?? [])
-    this.#remote = new RemoteBroker({
+    const remote: RemoteBrokerOptions = {
       ...mqtt,
       clock,
       format: loadPacketFormat(),
@@ -142,11 +143,17 @@ class Bridge implements RunningBridge {
       echoFilter,
       retains: outboundRoutes(routes).some(({ retain }) => retain),
       forwarder,
-      outbound: this.#outbound,
       logLine: log,
       log: new ConnectionLog({ ...mqtt, routes, stalls, log }),
       failed,
-    })
+    }
+    // Other routes than the saved ones are either an edit, or those of a second bridge.
+    if (mqtt.isDefaultId && saved.haveChanged()) {
+      this.#probe = new IdProbe(remote)
+      if (!(await this.#probe.isFree)) return
+    }
+    this.#startOutbound(echoFilter, lastOut)
+    this.#remote = new RemoteBroker({ ...remote, outbound: this.#outbound })
   }
 
   #startOutbound(echoFilter: EchoFilter, lastRoutes: readonly OutwardRoute[] | undefined): void {
@@ -167,6 +174,7 @@ class Bridge implements RunningBridge {
 
   async stop(): Promise<void> {
     this.#isStopped = true
+    this.#probe?.close()
     this.#kafka.stalls.close()
     await this.#outbound?.stop(STOP_TIMEOUT_MS)
     const backoff = new Backoff(this.#options.clock, ECHO_WAIT)
@@ -197,14 +205,4 @@ function warnOfCopies(subscriptions: readonly string[], { routes, log }: BridgeO
       `Every bridge with these routes publishes ${inputsOf(routesOut)}, despite $share. If you run ` +
         'several, move the <= routes to a bridge of their own, on MQTT topics that no $share filter matches',
     )
-  const filters = subscriptions.map(withoutShare)
-  for (const [index, filter] of filters.entries()) {
-    const overlapping = filters.slice(index + 1).find((other) => overlap(filter, other))
-    if (overlapping === undefined) continue
-    log(
-      'warn',
-      'The MQTT broker may deliver messages twice if their MQTT topic matches both of the ' +
-        `filters ${filter} and ${overlapping}`,
-    )
-  }
 }

@@ -1,6 +1,7 @@
 // Reports the state of the bridge's connection to its MQTT broker, with the routes that it affects.
 import type { Address } from '../../../net/network.ts'
 import type { LogCallback } from '../kafka-side.ts'
+import { overlap, withoutShare } from '../protocol/topic-filter.ts'
 import { type AnyRoute, inputsOf, inboundRoutes, outboundRoutes } from '../routes.ts'
 import type { Stalls } from '../stalls.ts'
 
@@ -31,6 +32,20 @@ export class ConnectionLog {
     if (this.#isConnected) return
     this.#isConnected = true
     log('info', `Connected to the ${this.#broker}`, { version })
+  }
+
+  /** Without Subscription Identifiers, the copies of a message cannot be recognized. */
+  mayGetCopies(subscriptions: readonly string[]): void {
+    const filters = subscriptions.map(withoutShare)
+    for (const [index, filter] of filters.entries()) {
+      const overlapping = filters.slice(index + 1).find((other) => overlap(filter, other))
+      if (overlapping === undefined) continue
+      this.#options.log(
+        'warn',
+        'The MQTT broker may deliver messages twice if their MQTT topic matches both of the ' +
+          `filters ${filter} and ${overlapping}`,
+      )
+    }
   }
 
   unreachable(reason: string): void {

@@ -50,6 +50,8 @@ export interface RemoteBrokerOptions {
   readonly retains: boolean
   readonly forwarder: Forwarder
   readonly outbound?: OutboundPublisher | undefined
+  /** If set, the connection subscribes to nothing, and leaves all messages for the next one. */
+  readonly probe?: { readonly connected: () => void; readonly lost: () => void }
   readonly logLine: LogCallback
   readonly log: ConnectionLog
   /** Called once if the broker rejects the bridge for a reason that retrying cannot fix. */
@@ -175,7 +177,8 @@ export class RemoteBroker {
     this.#alarm?.cancel()
     return new Promise((resolve) => {
       const finish = (): void => {
-        if (this.#state === 'connected') this.#link!.send({ cmd: 'disconnect', reasonCode: 0 })
+        if (this.#state === 'connected' || this.#state === 'subscribing')
+          this.#link!.send({ cmd: 'disconnect', reasonCode: 0 })
         else if (this.#state === 'connecting') this.#link!.destroy(null)
         this.#state = 'closed'
         this.#alarm?.cancel()
@@ -295,6 +298,7 @@ export class RemoteBroker {
     const link = this.#link!
     switch (packet.cmd) {
       case 'publish':
+        if (this.#options.probe !== undefined) break
         // In MQTT 3.1.1, the broker's window is too small to fill a socket.
         if (link.version === 5) this.#withheld.note(packet)
         if (this.#closing !== undefined) this.#takeWhileClosing(packet, this.#closing)
@@ -381,7 +385,8 @@ export class RemoteBroker {
         `the broker rejected the connection with ${reasonText(code, properties.reasonString)}`,
       )
     else if (!this.#versionChoice.accepted()) this.#reconnect()
-    else this.#onAccepted(sessionPresent, properties)
+    else if (this.#options.probe === undefined) this.#onAccepted(sessionPresent, properties)
+    else this.#options.probe.connected()
   }
 
   /** Acknowledges the messages so far, and reconnects without reporting a lost connection. */
@@ -470,6 +475,7 @@ export class RemoteBroker {
   #onReady(): void {
     const { log, outbound } = this.#options
     const link = this.#link!
+    if (!this.#hasSubscribed && !this.#hasIds) log.mayGetCopies(this.#options.filters)
     this.#hasSubscribed = true
     this.#isSessionSubscribed = true
     this.#copies.isSubscribed = true
@@ -517,7 +523,7 @@ export class RemoteBroker {
   #onConnectionLost(link: PacketLink, reason: string): void {
     if (link !== this.#link) return
     if (this.#cancelConnect) this.#cancelConnect()
-    const { clock, outbound, log } = this.#options
+    const { clock, outbound, log, probe } = this.#options
     // A disconnect with unacknowledged messages in flight does not count toward a client ID
     // conflict. Its cause may be a poison message, which the outbound publisher detects.
     const wasAccepted = this.#state === 'connected' || this.#state === 'subscribing'
@@ -532,6 +538,11 @@ export class RemoteBroker {
     if (this.#isRenewing) {
       this.#shortConnections = 0
       return this.#connect()
+    }
+    if (wasAccepted && probe !== undefined) {
+      this.#state = 'waiting'
+      this.#alarm = clock.at(clock.monotonic() + RECONNECT.initialMs, () => this.#connect())
+      return probe.lost()
     }
     const advice = this.#certificateAdvice(reason)
     if (this.#state === 'awaiting CONNACK') this.#versionChoice.receivedNoResponse()

@@ -56,15 +56,19 @@ export class SavedRoutes {
     }
   }
 
+  /** Returns true if routes are saved, and differ from the current ones. */
+  haveChanged(): boolean {
+    return (['in', 'out'] as const).some(
+      (kind) =>
+        this.last(kind) !== undefined &&
+        this.#values.get(this.#keyOf(kind)) !== this.#valueOf(kind),
+    )
+  }
+
   /** Saves the current routes of one kind, if they have changed. */
   save(kind: Kind): void {
-    const routes = this.#options.routes.filter(
-      (one) => (one.direction === 'out') === (kind === 'out'),
-    )
-    const earlier =
-      kind === 'imported' ? (this.last(kind)?.slice(0, MAX_IMPORTED_ROUTES) ?? []) : []
     const key = this.#keyOf(kind)
-    const value = JSON.stringify([...new Set([...routes, ...earlier].map(({ text }) => text))])
+    const value = this.#valueOf(kind)
     if (this.#values.get(key) === value) return
     this.#values.set(key, value)
     this.#lastSave = this.#lastSave.then(() => this.#write(key, value))
@@ -102,6 +106,15 @@ export class SavedRoutes {
           `messages: ${asError(error).message}. The bridge needs CREATE, READ and WRITE on that topic`,
       )
     }
+  }
+
+  #valueOf(kind: Kind): string {
+    const routes = this.#options.routes.filter(
+      (one) => (one.direction === 'out') === (kind === 'out'),
+    )
+    const earlier =
+      kind === 'imported' ? (this.last(kind)?.slice(0, MAX_IMPORTED_ROUTES) ?? []) : []
+    return JSON.stringify([...new Set([...routes, ...earlier].map(({ text }) => text))])
   }
 
   #keyOf(kind: Kind): string {

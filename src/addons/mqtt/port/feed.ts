@@ -118,7 +118,8 @@ export class Feed {
     const isEdited = this.isEdited()
     const refreshed = this.#refresh()
     if (isEdited) await refreshed
-    await this.#waitWhile(() => this.#channels().some(({ needsReread }) => needsReread))
+    if (this.#retainedTopics.size === 0) return
+    await this.#waitWhile(() => this.#refreshing !== null || this.#startingTopics.size > 0)
   }
 
   /** Whether the routes differ from those of the last run. Call it before `start`. */

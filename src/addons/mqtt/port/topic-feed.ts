@@ -1,8 +1,8 @@
 // The feed's state in one Kafka topic: its channels, and the inbound routes of earlier runs.
 //
 // An edit of the routes between two runs neither loses nor invents a message:
-// - A new outbound route starts at the end of the topic. With `retain`, it also retains the earlier
-//   records, but sends them to no session.
+// - A new outbound route starts at the end of the topic, or with `retain` at the beginning. If it
+//   replaces another route, it only retains the earlier records, and sends them to no session.
 // - A removed outbound route still delivers the records from before its removal, and continues from
 //   there if it returns, unless a new route has replaced it in the meantime.
 // - A record remains an MQTT message if the inbound routes of its time have written it.
@@ -77,11 +77,7 @@ export class TopicFeed {
       for (const route of outboundRoutes(parseStoredRoutes(stored.route ? [stored.route] : [])))
         this.#restoreRoute(route, stored)
     }
-    const lastNames = ['', ...lastRoutes.routesFrom(this.name).map(({ mapping }) => mapping)]
-    if (this.channels.some(({ name, isRemoved }) => !isRemoved && !lastNames.includes(name))) {
-      for (const one of this.channels)
-        one.isReplaced ||= one.isRemoved && lastNames.includes(one.name)
-    }
+    this.#startNewRoutes(lastRoutes)
     const [last, now] = [lastRoutes, this.#options.topicMapper].map((mapper) =>
       mapper.storedInto(this.name),
     )
@@ -92,6 +88,20 @@ export class TopicFeed {
       const mapper = TopicMapper.parse(routes)
       return { mapper, isWritten: mapper.filterTest(this.name), until }
     })
+  }
+
+  #startNewRoutes(lastRoutes: TopicMapper): void {
+    const lastNames = ['', ...lastRoutes.routesFrom(this.name).map(({ mapping }) => mapping)]
+    const added = this.channels.filter(
+      ({ name, isRemoved }) => !isRemoved && !lastNames.includes(name),
+    )
+    const gone = this.channels.filter(
+      ({ name, isRemoved }) => isRemoved && lastNames.includes(name),
+    )
+    for (const channel of gone) channel.isReplaced ||= added.length > 0
+    for (const channel of gone.length === 0 ? added : []) {
+      if (channel.isNew && channel.route!.retain) channel.restore({ offsets: {} })
+    }
   }
 
   #restoreRoute(route: OutwardRoute, stored: StoredChannel): void {
