@@ -127,7 +127,7 @@ export function SuggestedOptions({
   return fixes.map((fix, at) => (
     <p key={at} class="import-fix">
       <span>
-        {at === 0 ? 'If this describes the file, read' : 'Or read'} it with {describe(fix)}.
+        {at === 0 ? 'Try reading the file' : 'Or try'} with {describe(fix)}.
       </span>
       <button class="button" onClick={() => onChange(withFix(form, fix))}>
         Apply
