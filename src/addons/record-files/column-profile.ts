@@ -11,6 +11,8 @@ export interface ColumnProfile {
   readonly data: number
   /** The share of the records that have other text in this column. */
   readonly words: number
+  /** Whether a cell starts with a digit, as in "6.06 LTS". */
+  readonly hasNumeral: boolean
   readonly maxLength: number
 }
 
@@ -27,6 +29,7 @@ export function columnProfilesOf({ names, titles, sample }: TableHead): ColumnPr
   return names.map((_, i) => ({
     data: rows.filter(({ cells }) => isData(cells[i]!.text.trim())).length / rows.length,
     words: rows.filter(({ cells }) => isWord(cells[i])).length / rows.length,
+    hasNumeral: rows.some(({ cells }) => /^\s*\d/.test(cells[i]!.text)),
     maxLength: maxOf(rows.map(({ cells }) => cells[i]!.text.length)),
   }))
 }

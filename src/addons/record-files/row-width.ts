@@ -69,7 +69,7 @@ export class RowWidth {
       const column = this.#profiles()[firstColumn + i]
       if (column === undefined) return false
       if (isWord(cell)) return column.words > 0 || column.data === 0
-      return !isData(cell.text.trim()) || column.data > 0 || column.words === 0
+      return !isData(cell.text.trim()) || column.data > 0 || column.hasNumeral || column.words === 0
     })
   }
 

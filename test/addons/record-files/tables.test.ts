@@ -186,6 +186,7 @@ test.each([
   ['name,land,n\nBP,UK,7\nTotal,France,7', 2],
   ['name,n\nBP,3\nEni,4\nTotal,9', 3],
   ['film,n\nUp,0\nHeat,0\nTotal Recall,0', 3],
+  ['version,name,end\n4.10,Warty\n6.06 LTS,Dapper,2011', 2],
   ['film,n\nUp,3\nTotal Recall,3', 2],
   ['age,n\n1,3\n2,4\nTotal,7\n1,5\n2,5\nTotal,10', 6],
   ['name,mail\nAnn,a@x.de\nSuma,', 2],
