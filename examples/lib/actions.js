@@ -2,6 +2,7 @@
 // that the result has passed.
 const POLL_MS = 250
 const TIMEOUT_MS = 60_000
+const DOUBLE_PRESS_MS = 500
 
 /**
  * Calls `act(fields, trail, id)` when the form is submitted. The form needs an <ol class="trail">,
@@ -41,7 +42,7 @@ export function onSubmit(form, act) {
 
 /**
  * Makes a double click on any button of the page act once. The response often arrives before the
- * second click, which would then start a new action.
+ * second click, which would then start a new action. The same holds for Enter in a field.
  */
 export function ignoreDoubleClicks() {
   const ignoreRepeat = (event) => {
@@ -50,6 +51,14 @@ export function ignoreDoubleClicks() {
     event.stopPropagation()
   }
   addEventListener('click', ignoreRepeat, { capture: true })
+
+  let lastEnterAt = -Infinity
+  addEventListener('keydown', (event) => {
+    if (event.key !== 'Enter' || !event.target.matches('input')) return
+    if (event.repeat || event.timeStamp - lastEnterAt < DOUBLE_PRESS_MS) event.preventDefault()
+    lastEnterAt = event.timeStamp
+  })
+  addEventListener('input', () => (lastEnterAt = -Infinity))
 }
 
 function trimmed([name, text]) {
@@ -108,7 +117,7 @@ export async function request(method, url, fields, headers) {
     response = await fetch(url, { method, headers, ...body, signal: AbortSignal.timeout(TIMEOUT_MS) })
     text = await response.text()
   } catch (cause) {
-    const advice = method === 'GET' ? 'Is it still running?' : 'The outcome is unknown. It is safe to try again.'
+    const advice = method === 'GET' ? 'Is it still running?' : 'The outcome is unknown. It is safe to try again, unless you reload the page.'
     throw new Error(`The example did not respond. ${advice}`, { cause })
   }
   const result = response.headers.get('content-type')?.includes('json') ? JSON.parse(text) : {}

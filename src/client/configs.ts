@@ -27,6 +27,8 @@ interface DescribeOptions {
   readonly keys?: readonly string[] | null
   readonly includeSynonyms?: boolean
   readonly includeDocumentation?: boolean
+  /** The broker that describes a topic, with its own defaults. Default: any broker. */
+  readonly node?: number
 }
 
 /**
@@ -66,11 +68,11 @@ export async function describeConfigs(
   client: Client,
   resourceType: number,
   names: readonly string[],
-  { keys: configurationKeys = null, ...details }: DescribeOptions = {},
+  { keys: configurationKeys = null, node, ...details }: DescribeOptions = {},
 ): Promise<readonly DescribedConfigs[]> {
   if (names.length === 0) return []
   const resources = names.map((resourceName) => ({ resourceType, resourceName, configurationKeys }))
-  const link = await client.link(nodeOf(resourceType, names[0]!))
+  const link = await client.link(node ?? nodeOf(resourceType, names[0]!))
   if (link.range(DescribeConfigs)?.max !== 0) {
     return (await link.call({ api: DescribeConfigs, draft: { resources, ...details } })).results
   }

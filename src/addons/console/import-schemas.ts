@@ -39,7 +39,7 @@ export class ImportEncoder {
     return latest && columnTypesOf({ chooseMessage, messagesOf }, latest.schema.schema, undefined)
   }
 
-  /** Rejects with ImportFormatError, or with RegistryError if the subject cannot be looked up. */
+  /** Rejects with ImportFormatError. */
   async encode(record: FileRecord): Promise<FileRecord> {
     let encoded = record
     for (const part of ['key', 'value'] as const) {
@@ -66,7 +66,9 @@ export class ImportEncoder {
     const subject = `${this.#topic}-value`
     const schema = await records?.registry.version(subject).catch((error: unknown) => {
       if (error instanceof RegistryError && error.code === SUBJECT_NOT_FOUND) return undefined
-      throw error
+      throw new ImportFormatError(
+        `Cannot find out whether the values need the schema of ${subject}. ${errorMessageOf(error)}`,
+      )
     })
     if (records === undefined || schema === undefined) return undefined
     this.#notify(`JSON values are encoded with the latest schema of ${subject}.`)

@@ -1,12 +1,8 @@
 // Finds the existing records that a change of the retention or of the cleanup policy would delete.
 import { formatCount, plural } from '../../../base/number-text.ts'
-import { CONFIG_SOURCE, RESOURCE_BROKER } from '../../../protocol/codes.ts'
+import { CONFIG_SOURCE, RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import {
-  type DescribedConfigs,
-  describeConfigs,
-  describeTopicConfigs,
-} from '../../client/configs.ts'
+import { type DescribedConfigs, describeConfigs } from '../../client/configs.ts'
 import {
   type Client,
   EARLIEST,
@@ -38,6 +34,11 @@ interface CleanupChange {
   readonly after: Cleanup
 }
 
+interface AffectedTopic {
+  readonly metadata: TopicMetadata
+  readonly change: CleanupChange
+}
+
 /**
  * Returns what a change can delete, by topic. A node's setting affects the topics that do not
  * override it. The numbers are upper bounds, because Kafka deletes whole segments.
@@ -53,22 +54,53 @@ export async function previewSetting(
     client,
     change.topic ? [change.topic] : null,
   )
-  const node = change.node ?? brokers.find(({ nodeId }) => !silent.includes(nodeId))?.nodeId
-  const value = change.value ?? (await inheritedValue(client, node, key, change))
-  if (value === undefined) {
-    const message = 'Records may be deleted. The console cannot read the value that applies next.'
-    return [{ topic: change.topic ?? 'All topics', message }]
+  const live = brokers.flatMap(({ nodeId }) => (silent.includes(nodeId) ? [] : nodeId))
+  // Each node applies its own defaults to its replicas, so nodes with equal values are grouped.
+  const groups = new Map<string, AffectedTopic & { readonly nodes: number[] }>()
+  for (const node of change.node === undefined ? live : [change.node]) {
+    const value = change.value ?? (await inheritedValue(client, node, key, change))
+    if (value === undefined) {
+      const message = 'Records may be deleted. The console cannot read the value that applies next.'
+      return [{ topic: change.topic ?? 'All topics', message }]
+    }
+    for (const one of await affectedOn(client, node, topics, { ...change, key, value })) {
+      const id = JSON.stringify([one.metadata.name, one.change])
+      groups.set(id, { ...one, nodes: [...(groups.get(id)?.nodes ?? []), node] })
+    }
   }
-  const names = topics.flatMap(({ name }) => name ?? [])
-  const changes = new Map<string, CleanupChange>()
-  for (const { resourceName, configs } of await describeTopicConfigs(client, names, KEYS)) {
-    const isAffected = ({ name, configSource }: Config): boolean =>
-      name === key && (change.topic !== undefined || configSource !== CONFIG_SOURCE.topic)
+  const affected = [...groups.values()].map(({ metadata, change: cleanup, nodes }) => {
+    const mayBeThere = (id: number): boolean =>
+      nodes.includes(id) || (!live.includes(id) && change.node === undefined)
+    const partitions = metadata.partitions.filter(({ replicaNodes }) =>
+      replicaNodes.some(mayBeThere),
+    )
+    return { metadata: { ...metadata, partitions }, change: cleanup }
+  })
+  return lossesIn(client, affected, session.options.clock.now())
+}
+
+/** Returns the topics whose cleanup on one node becomes stricter. */
+async function affectedOn(
+  client: Client,
+  node: number,
+  topics: readonly TopicMetadata[],
+  change: SettingChange & { readonly key: CleanupKey; readonly value: string },
+): Promise<AffectedTopic[]> {
+  const { key, value } = change
+  const overrides: number[] = change.topic === undefined ? [CONFIG_SOURCE.topic] : []
+  if (change.topic === undefined && change.node === undefined) overrides.push(CONFIG_SOURCE.broker)
+  const isAffected = ({ name, configSource }: Config): boolean =>
+    name === key && !overrides.includes(configSource)
+  const byName = new Map(topics.map((topic) => [topic.name!, topic]))
+  const described = await describeConfigs(client, RESOURCE_TOPIC, [...byName.keys()], {
+    keys: KEYS,
+    node,
+  })
+  return described.flatMap(({ resourceName, configs }) => {
     const after = configs.map((config) => (isAffected(config) ? { ...config, value } : config))
-    changes.set(resourceName, { before: cleanupOf(configs), after: cleanupOf(after) })
-  }
-  const stricter = topics.filter(({ name }) => isStricter(changes.get(name!)!))
-  return lossesIn(client, stricter, changes, session.options.clock.now())
+    const cleanup = { before: cleanupOf(configs), after: cleanupOf(after) }
+    return isStricter(cleanup) ? { metadata: byName.get(resourceName)!, change: cleanup } : []
+  })
 }
 
 /**
@@ -77,7 +109,7 @@ export async function previewSetting(
  */
 async function inheritedValue(
   client: Client,
-  node: number | undefined,
+  node: number,
   key: CleanupKey,
   change: SettingChange,
 ): Promise<string | undefined> {
@@ -115,30 +147,31 @@ function isStricter({ before, after }: CleanupChange): boolean {
 
 async function lossesIn(
   client: Client,
-  topics: readonly TopicMetadata[],
-  changes: ReadonlyMap<string, CleanupChange>,
+  affected: readonly AffectedTopic[],
   now: number,
 ): Promise<SettingLoss[]> {
+  const topics = affected.map(({ metadata }) => metadata)
   const [starts, ends, sizes] = await Promise.all([
     topicOffsets(client, topics, EARLIEST),
     topicOffsets(client, topics, LATEST),
-    sizesOf(client, topics),
+    sizesOf(client, topics, Math.max),
   ])
   const losses: SettingLoss[] = []
-  for (const metadata of topics) {
+  for (const { metadata, change } of affected) {
     const topic = metadata.name!
-    const change = changes.get(topic)!
     const cutoff = Math.max(0, now + SOON_MS - change.after.ms)
     const isShorter = change.after.ms < change.before.ms
-    const kept = isShorter ? await topicOffsets(client, [metadata], cutoff) : starts
-    const logs = metadata.partitions.map(({ partitionIndex: at, replicaNodes }): Log => {
+    let kept = starts
+    // A broker that goes by the time of arrival also deletes records with a future timestamp.
+    if (isShorter) kept = cutoff >= now ? ends : await topicOffsets(client, [metadata], cutoff)
+    const logs = metadata.partitions.map(({ partitionIndex: at }): Log => {
       const start = starts.get(topic)?.get(at) ?? NaN
       const end = ends.get(topic)?.get(at) ?? NaN
       const firstKept = kept.get(topic)?.get(at) ?? NaN
       return {
         records: end - start,
         expired: (firstKept < 0 ? end : firstKept) - start,
-        bytes: (sizes.get(topic)?.get(at) ?? Infinity) / replicaNodes.length,
+        bytes: sizes.get(topic)?.get(at) ?? Infinity,
       }
     })
     for (const message of describeLosses(logs, change)) losses.push({ topic, message })
@@ -163,7 +196,7 @@ function describeLosses(logs: readonly Log[], { before, after }: CleanupChange):
   if (expired > 0) {
     messages.push(
       `Up to ${formatCount(expired)} of ${plural(records, 'record')} will be deleted. ` +
-        `They are older than the retention time, or will be within ${SOON_MS / 60_000} minutes.`,
+        `By their timestamps, they are older than the retention time, or will be within ${SOON_MS / 60_000} minutes.`,
     )
   }
   const tooLarge = logs.filter((log) => log.records > 0 && log.bytes > after.bytes).length

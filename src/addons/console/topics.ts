@@ -83,6 +83,7 @@ function sumOf(offsets: ReadonlyMap<number, number> | undefined): number | null 
 export async function sizesOf(
   client: Client,
   topics: readonly TopicMetadata[],
+  combine = (sum: number, replicaBytes: number): number => sum + replicaBytes,
 ): Promise<Map<string, Map<number, number>>> {
   const sizes = new Map<string, Map<number, number>>()
   const nodes = new Set(
@@ -106,7 +107,7 @@ export async function sizesOf(
         let ofTopic = sizes.get(name)
         if (ofTopic === undefined) sizes.set(name, (ofTopic = new Map()))
         for (const { partitionIndex, partitionSize } of partitions) {
-          ofTopic.set(partitionIndex, (ofTopic.get(partitionIndex) ?? 0) + partitionSize)
+          ofTopic.set(partitionIndex, combine(ofTopic.get(partitionIndex) ?? 0, partitionSize))
         }
       }
     }),

@@ -57,3 +57,9 @@ test('a setting of all nodes affects the topics that have records and no overrid
   await harness.produce('own', [record('v')])
   expect(await preview('log.retention.ms', '3600', {})).toMatch(/^t: Up to 3 of 3 [^\n]*$/)
 })
+
+test('a very short retention also counts the records with a future timestamp', async () => {
+  const { harness, preview } = await start()
+  await harness.produce('t', [record('v', { timestamp: harness.broker.clock.now() + HOUR / 2 })])
+  expect(await preview('retention.ms', '3600')).toMatch(/Up to 4 of 4/)
+})

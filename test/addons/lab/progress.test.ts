@@ -97,3 +97,12 @@ test('a restart and later progress count although the clock has been set back', 
   course.startAt(1)
   assert.equal(course.bookmarks.now.steps['01-log'], 1)
 })
+
+test('a step in the address is shown, but is no progress', async () => {
+  const { course } = await openTab('?lesson=2&step=99', { hasClusters: false })
+  assert.ok(course.isLast)
+  assert.deepEqual(
+    [course.bookmarks.now.steps[course.name], course.bookmarks.now.finished],
+    [undefined, []],
+  )
+})

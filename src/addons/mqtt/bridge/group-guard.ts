@@ -13,6 +13,8 @@ export interface GroupGuardOptions {
 
 type Commit = Pick<TopicPartitionOffset, 'offset' | 'metadata'>
 
+export const OWN_ID_ADVICE = "Give this bridge its own ID with 'samsa mqtt --client-id ID'"
+
 /** A predecessor that is still stopping commits once more. */
 const MAX_FOREIGN_COMMITS = 1
 /** Two bridges at one MQTT broker, as in a rolling update, disconnect each other sooner. */
@@ -33,9 +35,9 @@ export class GroupGuard {
     const other = commits.map((one) => readCommit(one)?.at).find((at) => at && at !== run.at)
     if (other === undefined) return
     this.#fail(
-      `Consumer group ${groupId} belongs to a bridge to the MQTT broker at ${other}. Give this ` +
-        `bridge its own ID with --client-id. If ${run.at} is the new address of that broker, pass ` +
-        `--client-id ${groupId} to continue from its offsets.`,
+      `Consumer group ${groupId} belongs to a bridge to the MQTT broker at ${other}. ` +
+        `${OWN_ID_ADVICE}. If ${run.at} is the new address of that broker, continue from its ` +
+        `offsets with 'samsa mqtt --client-id ${groupId}'.`,
     )
   }
 
@@ -49,10 +51,7 @@ export class GroupGuard {
     const isOlder = (one: Commit): boolean =>
       (readCommit(one)?.startedAt ?? Infinity) < run.startedAt
     if (!commits.some(isOlder) || ++this.#foreignCommits <= MAX_FOREIGN_COMMITS) return
-    this.#fail(
-      `Another running bridge uses consumer group ${groupId}. Give this bridge its own ID with ` +
-        '--client-id.',
-    )
+    this.#fail(`Another running bridge uses consumer group ${groupId}. ${OWN_ID_ADVICE}.`)
   }
 
   #fail(message: string): void {

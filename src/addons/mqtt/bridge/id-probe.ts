@@ -1,6 +1,7 @@
 // Finds out whether another bridge is using the default client ID, before this one changes the
 // subscriptions of their shared session. A running bridge takes its connection back at once.
 import type { Alarm } from '../../../../base/clock.ts'
+import { OWN_ID_ADVICE } from './group-guard.ts'
 import { RemoteBroker, type RemoteBrokerOptions } from './remote-broker.ts'
 
 /** Several times the delay after which a bridge reconnects. */
@@ -27,8 +28,8 @@ export class IdProbe {
       if (++losses < LOST_CONNECTIONS) return
       this.close()
       failed(
-        `Another running bridge uses the client ID ${clientId} at this MQTT broker. Give this ` +
-          'bridge its own ID with --client-id, or stop the other one.',
+        `Another running bridge uses the client ID ${clientId} at this MQTT broker. ` +
+          `${OWN_ID_ADVICE}, or stop the other one.`,
       )
     }
     this.#remote = new RemoteBroker({ ...options, probe: { connected, lost } })

@@ -6,7 +6,7 @@ import { call, commit, send } from '../scene.ts'
 import type { Visitor } from '../visitor.ts'
 import { auditOnPhone, shows } from './audit.ts'
 import { AUTHORIZER, choose, chooseFile, drinkSchema, openConsole } from './console-setup.ts'
-import { doubleClick, loseNextResponse, submitsOnce } from './forms.ts'
+import { doubleClick, loseNextResponse, submitsOnce, submitsOnceByKey } from './forms.ts'
 import { showsRows } from './tables.ts'
 import type { Setting } from './tour.ts'
 
@@ -58,6 +58,8 @@ async function writeRecords(visitor: Visitor, submit: Submit): Promise<void> {
   await dialog.getByLabel('Value', { exact: true }).fill('tea')
   await submit('Produce', 'write')
   await dialog.getByText('at offset 0').waitFor()
+  await submitsOnceByKey(dialog.getByLabel('Key', { exact: true }), /\/api\/write$/)
+  await dialog.getByText('at offset 1').waitFor()
   await loseNextResponse(page, /\/api\/write$/)
   await visitor.button('Produce')
   await shows(dialog.getByRole('alert'), /The outcome is unknown/)
@@ -68,7 +70,7 @@ async function writeRecords(visitor: Visitor, submit: Submit): Promise<void> {
   await submit('Import 1 record', 'write')
   await dialog.getByText('1 of 1 imported. Done.').waitFor()
   await visitor.button('Close')
-  assert.equal((await call(visitor, 'topic', { topic: 'orders' })).partitions[0].end, 3)
+  assert.equal((await call(visitor, 'topic', { topic: 'orders' })).partitions[0].end, 4)
 }
 
 /** These forms send no request. Their second click must not open the record behind the dialog. */

@@ -7,7 +7,7 @@ import { openWallet, printedKey } from '../../package/systems/crypto.ts'
 import type { Run } from '../../package/systems/run.ts'
 import { logInOnPage } from '../../package/systems/vehicles.ts'
 import { auditFully, auditStyles, shows } from './audit.ts'
-import { doubleClick, loseNextResponse, submitsOnce } from './forms.ts'
+import { doubleClick, loseNextResponse, submitsOnce, submitsOnceByKey } from './forms.ts'
 import { readTable, showsRows } from './tables.ts'
 import type { Setting, Tour } from './tour.ts'
 
@@ -206,6 +206,8 @@ async function useWallets(page: Page, run: Run): Promise<void> {
   await page.getByLabel('Amount').fill('71')
   await submitsOnce(button(page, 'Send'), /api\/transfers$/)
   await shows(form('Send'), /receipts Rejected: not enough money/)
+  await page.getByLabel('Amount').fill('72')
+  await submitsOnceByKey(page.getByLabel('Amount'), /api\/transfers$/)
   await page.getByLabel('Below').fill('1000000')
   await submitsOnce(button(page, 'Set alarm'), /api\/alarms$/)
   await shows(form('alarm'), /alarms Stored .* best-prices .* inboxes The alarm has arrived/)

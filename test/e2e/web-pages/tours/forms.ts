@@ -46,6 +46,22 @@ export async function submitsOnce(button: Locator, url: RegExp): Promise<void> {
   assert.equal(sent.length, 1, `A double click sent ${sent.length} requests to ${url}`)
 }
 
+/** Holds Enter in a field, and checks that the page sends one request to `url`. */
+export async function submitsOnceByKey(field: Locator, url: RegExp): Promise<void> {
+  const page = field.page()
+  let count = 0
+  const onRequest = (request: Request) => void (count += Number(url.test(request.url())))
+  page.on('request', onRequest)
+  await field.focus()
+  await Promise.all([page.waitForResponse(url), page.keyboard.down('Enter')])
+  await nextFrame(page)
+  await page.keyboard.down('Enter')
+  await page.keyboard.up('Enter')
+  await page.evaluate('fetch(location.href).then((response) => response.text())')
+  page.off('request', onRequest)
+  assert.equal(count, 1, `A held Enter sent ${count} requests to ${url}`)
+}
+
 /**
  * Lets the server carry out the next request to `url` that is not a GET request, and then drops
  * the response.
