@@ -54,15 +54,16 @@ export async function previewSetting(
     client,
     change.topic ? [change.topic] : null,
   )
-  const live = brokers.flatMap(({ nodeId }) => (silent.includes(nodeId) ? [] : nodeId))
+  const listed = brokers.flatMap(({ nodeId }) => (silent.includes(nodeId) ? [] : nodeId))
+  // A node that has just failed is still in the metadata.
+  const links = await Promise.allSettled(listed.map((node) => client.link(node)))
+  const live = listed.filter((_, index) => links[index]!.status === 'fulfilled')
+  if (live.length === 0) return [unknownLoss(change)]
   // Each node applies its own defaults to its replicas, so nodes with equal values are grouped.
   const groups = new Map<string, AffectedTopic & { readonly nodes: number[] }>()
   for (const node of change.node === undefined ? live : [change.node]) {
     const value = change.value ?? (await inheritedValue(client, node, key, change))
-    if (value === undefined) {
-      const message = 'Records may be deleted. The console cannot read the value that applies next.'
-      return [{ topic: change.topic ?? 'All topics', message }]
-    }
+    if (value === undefined) return [unknownLoss(change)]
     for (const one of await affectedOn(client, node, topics, { ...change, key, value })) {
       const id = JSON.stringify([one.metadata.name, one.change])
       groups.set(id, { ...one, nodes: [...(groups.get(id)?.nodes ?? []), node] })
@@ -77,6 +78,11 @@ export async function previewSetting(
     return { metadata: { ...metadata, partitions }, change: cleanup }
   })
   return lossesIn(client, affected, session.options.clock.now())
+}
+
+function unknownLoss({ topic = 'All topics' }: SettingChange): SettingLoss {
+  const message = 'Records may be deleted. The console cannot read the value that applies next.'
+  return { topic, message }
 }
 
 /** Returns the topics whose cleanup on one node becomes stricter. */
