@@ -21,6 +21,8 @@ export interface IntakeOptions {
   readonly forwarder: Forwarder
   /** The number of unwritten messages at which the connection stops being read. */
   readonly maxMessages: number
+  /** True if the link keeps reading during a pause, so that its packets must be held back. */
+  readonly readsAhead?: boolean
   /** Returns the MQTT 5 reason code for a message that became a dead letter. Default: success. */
   readonly deadLetterCode?: (topic: string) => number
 }
@@ -32,6 +34,7 @@ export class Intake {
   publisher: RecordHeader | undefined
   readonly #link: PacketLink
   readonly #maxMessages: number
+  readonly #readsAhead: boolean
   readonly #deadLetterCode: IntakeOptions['deadLetterCode']
   readonly #forwarder: Forwarder
   /** The received messages, in the order of arrival. */
@@ -41,13 +44,17 @@ export class Intake {
   #isPaused = false
   /** True while a quota is exceeded. */
   #isThrottled = false
-  /** True while packets are held back because the forwarder was overfull. */
+  /** True while packets are held back until the forwarder has room. */
   #isHolding = false
   /** True while a `whenRoom` callback is registered with the forwarder. */
   #waitsForRoom = false
   #onDrained: (() => void) | null = null
 
-  constructor(link: PacketLink, { forwarder, maxMessages, deadLetterCode }: IntakeOptions) {
+  constructor(
+    link: PacketLink,
+    { forwarder, maxMessages, deadLetterCode, readsAhead = false }: IntakeOptions,
+  ) {
+    this.#readsAhead = readsAhead
     this.#maxMessages = maxMessages
     this.#deadLetterCode = deadLetterCode
     this.#link = link
@@ -93,9 +100,7 @@ export class Intake {
     this.#forwarder.forward(message, written, destinations)
     const mayRead = this.#pendingCount() < this.#maxMessages && this.#forwarder.hasRoom()
     if (!mayRead) this.#pause()
-    if (!this.#forwarder.isOverfull()) return
-    this.#isHolding = true
-    this.#link.hold()
+    if (this.#forwarder.isOverfull()) this.#hold()
   }
 
   /** Acknowledges a message, in order, without writing it to Kafka. */
@@ -137,6 +142,12 @@ export class Intake {
     if (this.#isPaused) return
     this.#isPaused = true
     this.#link.pause()
+    if (this.#readsAhead) this.#hold()
+  }
+
+  #hold(): void {
+    this.#isHolding = true
+    this.#link.hold()
   }
 
   #resume(): void {

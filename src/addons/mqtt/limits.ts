@@ -34,8 +34,8 @@ export const MAX_FORWARDED_BYTES = 2 * MAX_WAITING_BYTES
  */
 export const MAX_WAITING_MESSAGES = 5000
 /**
- * The same limit for the bridge, and its Receive Maximum. It is the highest that MQTT allows,
- * because a broker may drop the messages that it cannot send, as Mosquitto does after 1000.
+ * The bridge's Receive Maximum. It is the highest that MQTT allows, because a broker may drop the
+ * messages that it cannot send, as Mosquitto does after 1000.
  */
 export const MAX_BRIDGED_MESSAGES = 65_535
 /** The maximum number of edits of the inbound routes that a queued message survives. */

@@ -210,11 +210,11 @@ test('reads a burst while Kafka is down, because its MQTT broker may not queue i
   await until(bench, () => mqtt.subscriptions().length > 0)
   expect(mqtt.received[0]).toMatchObject({ properties: { receiveMaximum: 65_535 } })
   await bench.stop()
-  for (let sent = 1000; sent <= 8000; sent += 1000) {
-    for (let i = 0; i < 1000; i++) mqtt.publish('a', `${i}`)
-    await until(bench, () => bridge.traffic().received === sent)
-  }
-  expect(mqtt.waiting).toHaveLength(8000)
+  for (let i = 0; i < 20_000; i++) mqtt.publish('a', `${i}`.padEnd(200))
+  await until(bench, () => bridge.traffic().received > 0 && mqtt.unsent() === 0)
+  await bench.start()
+  await until(bench, () => mqtt.waiting.length === 0)
+  expect(bridge.traffic().delivered).toBe(20_000)
 })
 
 test.each([

@@ -131,6 +131,11 @@ export class FakeMqttBroker {
     this.cut()
   }
 
+  /** The bytes that the client has not read. */
+  unsent(): number {
+    return this.#link!.unsent()
+  }
+
   /** Breaks the connection. */
   cut(): void {
     this.#link?.destroy(null)

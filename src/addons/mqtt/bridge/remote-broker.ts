@@ -10,7 +10,12 @@ import type { EchoFilter } from './echo-filter.ts'
 import type { Forwarder } from '../forwarder.ts'
 import { Intake } from '../intake.ts'
 import type { LogCallback } from '../kafka-side.ts'
-import { MAX_BRIDGED_MESSAGES, MAX_RETAINED_MESSAGES, MAX_TOPIC_ALIASES } from '../limits.ts'
+import {
+  MAX_BRIDGED_MESSAGES,
+  MAX_RETAINED_MESSAGES,
+  MAX_TOPIC_ALIASES,
+  MAX_WAITING_BYTES,
+} from '../limits.ts'
 import { MessageCopies, subscriptionIdOf } from './message-copies.ts'
 import { OldSubscriptions } from './old-subscriptions.ts'
 import type { OutboundPublisher } from './outbound-publisher.ts'
@@ -63,6 +68,8 @@ export interface RemoteBrokerOptions {
  * letters.
  */
 const MAX_PACKET_BYTES = 256 * 1024 * 1024
+/** Further messages wait as bytes, which cost far less memory and garbage collection. */
+const MAX_PARSED_MESSAGES = 2000
 const KEEPALIVE_SECONDS = 30
 const CONNECT_TIMEOUT_MS = 12_000
 /** A silent broker is reported after one or two of these intervals. */
@@ -239,6 +246,7 @@ export class RemoteBroker {
       clock,
       format,
       maxPacketBytes: MAX_PACKET_BYTES,
+      readAheadBytes: MAX_WAITING_BYTES,
       received: (packet) => this.#onPacket(packet),
       closed: (reason) =>
         this.#onConnectionLost(link, reason ?? 'the broker closed the connection'),
@@ -260,7 +268,11 @@ export class RemoteBroker {
         logLine('info', `Unsubscribed from ${filter}, which no route needs`)
       },
     })
-    this.#intake = new Intake(link, { forwarder, maxMessages: MAX_BRIDGED_MESSAGES })
+    this.#intake = new Intake(link, {
+      forwarder,
+      maxMessages: MAX_PARSED_MESSAGES,
+      readsAhead: true,
+    })
     this.#watchKeepAlive()
     const opened = (): void => {
       if (this.#state === 'connecting' && link === this.#link) this.#state = 'awaiting CONNACK'

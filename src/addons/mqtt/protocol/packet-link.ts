@@ -14,6 +14,8 @@ export interface PacketLinkOptions {
   readonly clock: Clock
   readonly format: PacketFormat
   readonly maxPacketBytes: number
+  /** How many bytes of held packets a paused connection still reads. Default: 0. */
+  readonly readAheadBytes?: number
   /** Traffic counters that this connection increments. */
   readonly counts?: LinkCounts
   /**
@@ -73,6 +75,7 @@ export class PacketLink implements SocketEvents {
   #hasReportedClose = false
   #isSilent = true
   #hasPeerEnded = false
+  #isPaused = false
   #isAwaitingClose = false
   #linger: Alarm | null = null
   /** The number of packets received. Used for keep-alive checks. */
@@ -178,10 +181,13 @@ export class PacketLink implements SocketEvents {
   }
 
   pause(): void {
-    this.#socket?.pause()
+    this.#isPaused = true
+    const { readAheadBytes = 0 } = this.#options
+    if (this.#splitter.bufferedBytes() >= readAheadBytes) this.#socket?.pause()
   }
 
   resume(): void {
+    this.#isPaused = false
     if (!this.#isClosed) this.#socket?.resume()
   }
 
@@ -198,6 +204,7 @@ export class PacketLink implements SocketEvents {
     this.#splitter.isHolding = false
     this.bytes(NO_BYTES)
     if (this.#hasPeerEnded) this.ended()
+    else if (this.#options.readAheadBytes && !this.#isClosed) this.#readAhead()
   }
 
   /** Sends the buffered packets, then closes the connection. */
@@ -259,6 +266,7 @@ export class PacketLink implements SocketEvents {
       if (this.#options.malformed === undefined) this.destroy(error.message)
       else this.#options.malformed(error)
     }
+    if (this.#isPaused) this.pause()
   }
 
   drained(): void {
@@ -279,6 +287,10 @@ export class PacketLink implements SocketEvents {
     this.#splitter.drop()
     this.#sendBuffer = []
     this.#options.closed(this.#reason ?? error?.message ?? null)
+  }
+
+  #readAhead(): void {
+    if (this.#splitter.bufferedBytes() < this.#options.readAheadBytes!) this.#socket?.resume()
   }
 
   #flushLater(): void {

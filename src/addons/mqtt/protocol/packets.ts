@@ -172,6 +172,10 @@ export class PacketSplitter {
     this.#bufferRest(bytes, at)
   }
 
+  bufferedBytes(): number {
+    return this.#length
+  }
+
   drop(): void {
     this.#buffered = null
     this.#length = 0
