@@ -61,6 +61,8 @@ export async function createAcls(kafka: Kafka, mqttUsers: string[]): Promise<voi
         resourcePatternType: PREFIXED,
       })),
     ]),
+    // The bridge creates this topic, and saves its routes there.
+    allow('bridge', ALL, TOPIC, '__mqtt_bridges'),
     ...Object.entries(PEOPLE).flatMap(([role, permissions]) => [
       ...topicAcls(role, permissions),
       allow(role, ALL, GROUP, role),
