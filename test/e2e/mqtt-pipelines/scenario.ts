@@ -107,7 +107,10 @@ export function runInDriver(library: Library, scenario: Scenario, readings: Read
       driver.createInputTopic(topic, string, string).pipeInput(key, payload || null)
     return driver.createOutputTopic('out', string, string).readKeyValuesToList()
   } catch (error) {
-    if (error.code === 'PROCESSING_FAILED' || /Invalid output topic/.test(error.message))
+    if (
+      error.code === 'PROCESSING_FAILED' ||
+      /Invalid (output|changelog) topic/.test(error.message)
+    )
       return null
     throw error
   }
