@@ -39,7 +39,8 @@ export async function startCommandBroker(checkout = '.') {
   const broker = spawn(process.execPath, start, { stdio: 'ignore' })
   const exited = once(broker, 'exit')
   const samsa = async (words: readonly string[], inputFile?: string): Promise<Run> => {
-    const command = ['--require', probe, bin, ...words, '-b', servers]
+    const option = words[0] === 'mirror' ? '--from' : '-b'
+    const command = ['--require', probe, bin, ...words, option, servers]
     const before = cpuReading(broker.pid!)
     const run = await timeProgram(process.execPath, command, inputFile)
     const usage = JSON.parse(readFileSync(usageFile, 'utf8')) as NodeJS.ResourceUsage
