@@ -270,6 +270,8 @@ describe('printed commands', () => {
     'samsa groups ${action} GROUP',
     'samsa mirror --overwrite to copy it again',
     'samsa mirror --overwrite to discard their records',
+    'samsa mqtt --client-id ID',
+    'samsa mqtt --client-id ${groupId}',
     'samsa mqtt --connect mqtt://USER@HOST, and the password in the environment',
     'samsa produce --compression',
     'samsa produce --generate',
