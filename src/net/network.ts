@@ -24,7 +24,8 @@ export interface ReadableRegion extends Region {
   readInto(buffer: Uint8Array, offset: number, from: number, length: number): void
   /**
    * The descriptor of a file whose bytes [position, position + byteLength) can be sent with
-   * zero-copy, or -1 if they must be read first.
+   * zero-copy, or -1 if they must be read first. Use it at once, because the file may be closed
+   * between two uses.
    */
   readonly descriptor: number
   readonly position: number

@@ -1,10 +1,10 @@
 // The result of reading a log, as a list of parts instead of one buffer. The newest batches are
 // views of memory blocks, and older ones are one region of a segment file. Reference counts keep
-// the blocks and files alive until the bytes are sent.
+// the blocks alive until the bytes are sent, and a lease keeps the file readable.
 import { int64At } from '../../protocol/records/int.ts'
 import type { Part } from '../../protocol/wire/part.ts'
+import type { FileLease } from '../segment/file-lease.ts'
 import type { FileRegion } from '../segment/file-region.ts'
-import type { SharedFile } from '../segment/open-files.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import type { TailArena } from './tail-arena.ts'
@@ -132,8 +132,8 @@ function regionSlice(segment: Segment, segmentEnd: number, span: Span): LogSlice
   const limit = span.end >= segmentEnd ? segment.writtenSize : segment.positionOf(span.end)
   const length = Math.min(limit - position, maxLength)
   if (length <= 0) return { ...EMPTY_SLICE, firstOffset: baseOffset, firstBatchCut: true }
-  const opened = segment.region(position, length, span.isFinal)
-  return new RegionSlice(opened, baseOffset, maxLength < bytes, () =>
+  const leased = segment.region(position, length, span.isFinal)
+  return new RegionSlice(leased, baseOffset, maxLength < bytes, () =>
     position + length === limit
       ? Math.min(span.end, segmentEnd)
       : segment.baseOffsetAround(position + length, position),
@@ -174,16 +174,16 @@ class RegionSlice implements LogSlice {
   readonly firstOffset: number
   readonly firstBatchCut: boolean
   readonly endOffsetInFile: () => number
-  #file: SharedFile | undefined
+  readonly #lease: FileLease
 
   constructor(
-    { file, region }: ReturnType<Segment['region']>,
+    { lease, region }: ReturnType<Segment['region']>,
     firstOffset: number,
     firstBatchCut: boolean,
     endOffset: () => number,
   ) {
     this.endOffsetInFile = endOffset
-    this.#file = file
+    this.#lease = lease
     this.parts = [region]
     this.byteLength = region.byteLength
     this.firstOffset = firstOffset
@@ -191,7 +191,6 @@ class RegionSlice implements LogSlice {
   }
 
   release(): void {
-    this.#file?.release()
-    this.#file = undefined
+    this.#lease.release()
   }
 }

@@ -5,8 +5,11 @@ import { assert } from '../../base/assert.ts'
 import type { Region } from '../../protocol/wire/part.ts'
 import type { FileHandle } from '../fs/fs.ts'
 
+/** The part of a file through which a region is read. */
+export type RegionFile = Pick<FileHandle, 'path' | 'fd' | 'read' | 'readLater'>
+
 /**
- * The position at which the file was truncated after the region was created, or Infinity if it was
+ * The lowest position at which the file was truncated after the region was created, or Infinity if it was
  * not truncated. The file may now hold different batches from that position on.
  */
 export interface FileTruncation {
@@ -23,12 +26,12 @@ const UNCHANGED: RegionOrigin = { cut: { position: Infinity }, isFinal: false }
 
 export class FileRegion implements Region {
   readonly kind = 'region'
-  readonly handle: FileHandle
+  readonly handle: RegionFile
   readonly position: number
   readonly byteLength: number
   readonly #origin: RegionOrigin
 
-  constructor(handle: FileHandle, position: number, byteLength: number, origin = UNCHANGED) {
+  constructor(handle: RegionFile, position: number, byteLength: number, origin = UNCHANGED) {
     this.handle = handle
     this.position = position
     this.byteLength = byteLength
@@ -39,9 +42,10 @@ export class FileRegion implements Region {
    * The file descriptor to use for zero-copy sending, or -1 if the bytes must be copied. A socket
    * references the file's pages until its peer has read them, and a truncation modifies the page at
    * the new end of the file. So only bytes that can no longer be truncated are sent this way.
+   * The descriptor is valid only until another log file is used.
    */
   get descriptor(): number {
-    return this.#origin.isFinal ? this.handle.fd : -1
+    return this.#origin.isFinal && !this.#isTruncated() ? this.handle.fd : -1
   }
 
   /** Returns bytes [from, to) of the region. The result is valid as long as the region is. */

@@ -78,3 +78,11 @@ export interface LogReport {
   readonly lostBytes?: number
   readonly cause?: unknown
 }
+
+/** Converts a thrown value for a callback. Returns null for undefined. */
+export function asError(thrown: unknown): Error | null {
+  if (thrown === undefined) return null
+  return isError(thrown)
+    ? thrown
+    : new Error('Failed to open or close a log segment file', { cause: thrown })
+}

@@ -2,21 +2,18 @@
 // can be appended to, synced, truncated and scanned. It tracks the file's length, how much of it is
 // synced, and whether its name is durable.
 import { assert } from '../../base/assert.ts'
-import { isError } from '../../base/built-in-types.ts'
 import { join } from '../fs/path.ts'
 import { type VisitBatch, scanBatches, scanHeaders } from './batch-scan.ts'
-import { type FileTruncation, FileRegion } from './file-region.ts'
+import { FileLease, type LeasedFile } from './file-lease.ts'
+import { FileRegion } from './file-region.ts'
 import type { FileOwner, SharedFile } from './open-files.ts'
 import type { LogContext } from './log-context.ts'
-import { LogDamage } from './log-failure.ts'
+import { asError, LogDamage } from './log-failure.ts'
 import { LOG_SUFFIX, segmentFileName } from './segment-file.ts'
 
-/**
- * A byte range of a log file, together with the file, which must stay open while the range is in
- * use.
- */
-export interface OpenRegion {
-  readonly file: SharedFile
+/** A byte range of a log file, which can be read until its lease is released. */
+export interface LeasedRegion {
+  readonly lease: FileLease
   readonly region: FileRegion
 }
 
@@ -25,7 +22,7 @@ const WRITE_BYTES = 256 * 1024
 /** Marks a file whose length is not synced, so a power loss could bring truncated bytes back. */
 const LENGTH_UNSYNCED = -1
 
-export class LogFile implements FileOwner {
+export class LogFile implements FileOwner, LeasedFile {
   /** Appended to the normal file name while a compaction or swap is incomplete. */
   nameSuffix: string
   /** Bytes in the file. */
@@ -48,8 +45,8 @@ export class LogFile implements FileOwner {
   #isPreallocated = false
   /** Counts truncations. An fsync that started before one does not cover bytes written after it. */
   #truncations = 0
-  /** Shared with the regions created from now on, so that they notice the next truncation. */
-  #nextTruncation: FileTruncation = { position: Infinity }
+  /** The leases that are not released yet. Undefined until the first one. */
+  #leases: Set<FileLease> | undefined
 
   /** `bytes` is the length of an existing file, or undefined for a new one. */
   constructor(
@@ -73,6 +70,9 @@ export class LogFile implements FileOwner {
   get hasUnsyncedBytes(): boolean {
     return this.#synced !== this.written
   }
+  get isCostlyToClose(): boolean {
+    return this.hasUnsyncedBytes || this.#isClosed
+  }
   get isPreallocated(): boolean {
     return this.#isPreallocated
   }
@@ -86,6 +86,23 @@ export class LogFile implements FileOwner {
     const file = (this.#file ??= this.#openFile())
     file.used = true
     return file
+  }
+
+  openForLease(): SharedFile {
+    if (!this.#isClosed) return this.open()
+    // The name may belong to another file by now.
+    if (this.#file === undefined) {
+      throw Object.assign(new Error(`EIO: ${this.path} was closed before its records were sent`), {
+        code: 'EIO',
+      })
+    }
+    this.#file.used = true
+    return this.#file
+  }
+
+  leaseEnded(lease: FileLease): void {
+    this.#leases?.delete(lease)
+    if (this.#isClosed) this.#closeUnlessLeased()
   }
 
   /** Opens the file. If a file that had data is missing, this fails instead of creating it. */
@@ -182,25 +199,22 @@ export class LogFile implements FileOwner {
   }
 
   /** See Segment.region. */
-  region(position: number, length: number, isFinal: boolean): OpenRegion {
+  region(position: number, length: number, isFinal: boolean): LeasedRegion {
     const file = this.open()
     // Check the size now. Once the response is being sent, the only option is to close the
     // connection, and clients would retry forever.
     const size = file.handle.size()
     if (size < position + length) throw new LogDamage(this.path, size, 'the file ends too early')
-    file.retain()
-    const region = new FileRegion(file.handle, position, length, {
-      cut: this.#nextTruncation,
-      isFinal,
-    })
-    return { file, region }
+    const lease = new FileLease(this, this.#context)
+    this.#leases ??= new Set()
+    this.#leases.add(lease)
+    return { lease, region: new FileRegion(lease, position, length, { cut: lease.cut, isFinal }) }
   }
 
   /** Discards the bytes from `position` on. `truncate` then removes them from the file. */
   discardFrom(position: number): void {
     this.#truncations++
-    this.#nextTruncation.position = position
-    this.#nextTruncation = { position: Infinity }
+    for (const { cut } of this.#leases ?? []) cut.position = Math.min(cut.position, position)
     this.written = position
     this.#synced = LENGTH_UNSYNCED
     this.#isPreallocated = false
@@ -249,18 +263,28 @@ export class LogFile implements FileOwner {
     }
   }
 
-  /** Closes the file permanently. Reads in flight keep it open until they finish. */
+  /**
+   * Closes the file permanently. Call this while `path` still names the file. Leases keep it open
+   * until they are released, or until the budget of open files has nothing cheaper to close.
+   */
   close(): void {
+    try {
+      if (!this.#isClosed && this.#isLeased()) this.open()
+    } catch {
+      // The reads of the leases fail, which closes their connections. The clients fetch again.
+    }
     this.#isClosed = true
+    this.#closeUnlessLeased()
+  }
+
+  #isLeased(): boolean {
+    return (this.#leases?.size ?? 0) > 0
+  }
+
+  #closeUnlessLeased(): void {
+    if (this.#isLeased()) return
     const file = this.#file
     this.#file = undefined
     if (file !== undefined) this.#context.files.close(file)
   }
-}
-
-function asError(thrown: unknown): Error | null {
-  if (thrown === undefined) return null
-  return isError(thrown)
-    ? thrown
-    : new Error('Failed to open or close a log segment file', { cause: thrown })
 }

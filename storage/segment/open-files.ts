@@ -1,6 +1,7 @@
 // Limits the number of open `.log` files across all logs of a broker. Over the budget, files that
 // were not used recently are closed and then reopened on their next use. A file stays open while a
-// read, write or fsync uses it, so the budget can be exceeded.
+// read, write or fsync runs. Background reads for responses take turns, so that they hold at most
+// half of the budget. A response that waits for its client holds no file (file-lease.ts).
 //
 // Files with unsynced bytes are closed last, and without an fsync. The segment still counts those
 // bytes as unsynced, and the next fsync uses a new descriptor for the same file, which POSIX
@@ -26,13 +27,16 @@ export class OpenFiles {
   readonly fs: FileSystem
   readonly budget: number
   readonly #files = new SecondChance<SharedFile>()
+  #runningReads = 0
+  /** A connection reads one piece at a time, so the limit on connections bounds this queue. */
+  readonly #queuedReads: (() => void)[] = []
 
   constructor(fs: FileSystem, budget = Infinity) {
     this.fs = new DescriptorRetryFileSystem(fs, () => this.#evict())
     this.budget = budget
   }
 
-  /** The number of open files, excluding files of deleted segments that are still being read. */
+  /** The number of open files, including those of deleted segments that still have leases. */
   get size(): number {
     return this.#files.size
   }
@@ -50,6 +54,22 @@ export class OpenFiles {
     file.release()
   }
 
+  /** Starts a background read now, or when it is its turn. Call `readEnded` once after the read. */
+  queueRead(start: () => void): void {
+    if (this.#runningReads >= Math.max(1, Math.floor(this.budget / 2))) {
+      this.#queuedReads.push(start)
+      return
+    }
+    this.#runningReads++
+    start()
+  }
+
+  readEnded(): void {
+    const next = this.#queuedReads.shift()
+    if (next === undefined) this.#runningReads--
+    else next()
+  }
+
   /** Closes some files. Returns false if none can be closed. */
   #evict(): boolean {
     const { size } = this.#files
@@ -61,8 +81,8 @@ export class OpenFiles {
 
 /** Holds one of the references to a file. */
 export interface FileOwner {
-  /** True if a power loss could lose bytes of the file. */
-  readonly hasUnsyncedBytes: boolean
+  /** True if the file has unsynced bytes, or cannot be reopened because its segment is closed. */
+  readonly isCostlyToClose: boolean
   /**
    * Called when the file was closed by an eviction, or when closing it failed. `error` is the error
    * that the close threw, if any. The owner reopens an evicted file on its next use.
@@ -101,11 +121,11 @@ export class SharedFile implements Evictable {
   }
 
   /**
-   * Closes the file and returns true, unless a read, write or fsync is using it. A file with
-   * unsynced bytes is closed only if `force` is set.
+   * Closes the file and returns true, unless a read, write or fsync is using it. A file that is
+   * costly to close is closed only if `force` is set.
    */
   evict(force: boolean): boolean {
-    if (this.#references > 1 || (this.#owner.hasUnsyncedBytes && !force)) return false
+    if (this.#references > 1 || (this.#owner.isCostlyToClose && !force)) return false
     this.#references = 0
     this.#owner.fileClosed(this.#close())
     return true

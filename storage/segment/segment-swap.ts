@@ -200,6 +200,8 @@ export class SegmentSwap {
    * before the new ones get a suffix that makes a restart delete them.
    */
   *#undo(renames: readonly Renames[], cause: unknown): Generator<PausePoint, void> {
+    // Responses that read the new segment must not open the old file that gets its name back.
+    this.#segment?.renamed({ log: names.SWAP_SUFFIX, indexes: names.SWAP_SUFFIX })
     try {
       for (const done of renames) {
         done.undo()
@@ -218,6 +220,7 @@ export class SegmentSwap {
     const segment = this.#segment
     if (segment === undefined) return
     this.#segment = undefined
+    for (const old of this.#old) old.renamed({ log: '', indexes: '' })
     this.#log.exchange([segment], this.#old)
     segment.close()
   }
@@ -241,6 +244,8 @@ function renameToDeleted(segment: Segment, places: Renames): string[] {
     const path = segment.pathOf(suffix)
     if (places.rename(path, path + names.DELETED_SUFFIX)) aside.push(path + names.DELETED_SUFFIX)
   }
+  // Responses still read this segment, and its old name is about to belong to the new one.
+  segment.renamed({ log: names.DELETED_SUFFIX, indexes: names.DELETED_SUFFIX })
   return aside
 }
 

@@ -12,7 +12,7 @@ import type { VisitBatch } from './batch-scan.ts'
 import type { SharedFile } from './open-files.ts'
 import { type LogContext, type RollCause, rollJitterMs } from './log-context.ts'
 import { LogDamage } from './log-failure.ts'
-import { LogFile, type OpenRegion } from './log-file.ts'
+import { LogFile, type LeasedRegion } from './log-file.ts'
 import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_BYTES, OffsetIndex } from './offset-index.ts'
 import * as names from './segment-file.ts'
 import {
@@ -155,10 +155,10 @@ export class Segment implements IndexOwner {
   }
 
   /**
-   * Returns bytes [position, position + length) as a region to read or send later. Release the file
+   * Returns bytes [position, position + length) as a region to read or send later. Release the lease
    * afterwards. `isFinal` means that no truncation can remove the bytes.
    */
-  region(position: number, length: number, isFinal: boolean): OpenRegion {
+  region(position: number, length: number, isFinal: boolean): LeasedRegion {
     return this.#file.region(position, length, isFinal)
   }
 
@@ -669,7 +669,7 @@ export class Segment implements IndexOwner {
     this.#indexSuffix = suffixes.indexes
   }
 
-  /** Closes the file permanently. Reads in flight keep it open until they finish. */
+  /** Closes the file permanently. Call this before the file is renamed for its deletion. */
   close(): void {
     this.#file.close()
     if (this.#indexes !== undefined) this.#context.indexes.remove(this.#indexes)

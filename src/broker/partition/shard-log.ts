@@ -107,7 +107,7 @@ export function copyRead(slice: LogSlice): Buffer {
     for (const part of slice.parts) at += copyPart(part, bytes, at)
     return bytes
   } finally {
-    // Otherwise a failed read would keep the file open forever.
+    // Otherwise a failed read would never release its lease on the file.
     slice.release()
   }
 }

@@ -29,7 +29,7 @@ const problems = (bench) => bench.lines.filter((line) => /^(warn|error)/i.test(l
 describe('a topic is deleted and recreated', () => {
   test('while a fetch is being sent: the new topic is available at once', async () => {
     const { bench } = await start()
-    const { file, region } = bench
+    const { lease, region } = bench
       .parts!.partitions.get('t', 0)!
       .log.segments()
       .at(0)!
@@ -43,7 +43,7 @@ describe('a topic is deleted and recreated', () => {
     const after = Buffer.alloc(61)
     region.readInto(after, 0, 0, 61)
     expect(after).toEqual(before)
-    file.release()
+    lease.release()
     bench.advance(1000)
     expect(onDisk(bench)).toEqual(['t-0'])
   })

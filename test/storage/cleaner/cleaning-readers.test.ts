@@ -4,7 +4,9 @@ import type { Cleaner } from '../../../storage/cleaner/cleaner.ts'
 import { LogCleaningError } from '../../../storage/cleaner/batch-reader.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
-import { logShared } from '../../../storage/segment/log-context.ts'
+import type { LogSlice } from '../../../storage/log/log-slice.ts'
+import type { FileRegion } from '../../../storage/segment/file-region.ts'
+import { type LogShared, logShared } from '../../../storage/segment/log-context.ts'
 import { maxTimestampOffset, offsetForTimestamp } from '../log/searches.ts'
 import { batchesIn, collect, NOW } from '../log/log-kit.ts'
 import { bases, CleanerKit, codecs, lines, recordsOf, wrongs } from './cleaner-kit.ts'
@@ -24,6 +26,12 @@ function gaps(): CleanerKit {
   }
   kit.sealAll()
   return kit
+}
+
+/** Opens other files, which evicts every segment file that can be reopened. */
+function closeIdleFiles({ files }: LogShared): void {
+  const owner = { isCostlyToClose: false, fileClosed: () => undefined }
+  for (let i = 0; i < 3 * files.budget; i++) files.open('/logs/other', 'create', owner)
 }
 
 describe('reads', () => {
@@ -67,6 +75,51 @@ describe('reads', () => {
       [1, 1],
     ])
     expect(lines(kit.log)[0]).toBe('1-1 1:a=2')
+  })
+
+  test('a slice never reads another file, at any step of a swap or of its rollback', () => {
+    // Each round fails a later operation, until the cleaning ends before it.
+    for (let failAt = 0, hasFailed = true; hasFailed; failAt++) {
+      const kit = new CleanerKit()
+      kit.put([['a', 'x'.repeat(200)]])
+      kit.put([['b', '1']])
+      kit.seal()
+      kit.put([['a', 'y'.repeat(300)]])
+      kit.sealAll()
+      kit.log.close()
+      const fs = new FaultyFileSystem(kit.memory)
+      const shared = logShared(fs, { openFiles: 4 })
+      kit.open({ fs, shared, recoveryPoint: 4 })
+      let operations = 0
+      fs.decide(({ kind }) => {
+        const isCounted = kind === 'rename' || kind === 'syncDirectory'
+        return isCounted && operations++ === failAt ? { kind: 'fail', code: 'EIO' } : undefined
+      })
+      const held: { region: FileRegion; bytes: Buffer }[] = []
+      const checkSlices = () => {
+        const read = () => kit.log.read(0, 1e6, {}) as LogSlice
+        held.push({ region: read().parts[0] as FileRegion, bytes: collect(read()) })
+        for (const { region, bytes } of held) {
+          closeIdleFiles(shared)
+          const found = Buffer.alloc(bytes.length)
+          region.readInto(found, 0, 0, found.length)
+          expect(found).toEqual(bytes)
+        }
+        closeIdleFiles(shared)
+      }
+      const cleaning = kit.begin()!
+      try {
+        for (let step = ''; step !== 'done'; kit.clock.settle()) {
+          checkSlices()
+          step = cleaning.step(100)
+        }
+      } catch (error) {
+        if (!(error instanceof LogCleaningError)) throw error
+      }
+      checkSlices()
+      hasFailed = operations > failAt
+      expect(hasFailed || failAt > 10).toBe(true)
+    }
   })
 
   test('a timestamp lookup finds the first remaining record', () => {

@@ -8,13 +8,14 @@ import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { Log } from '../../../storage/log/log.ts'
 import { type LogShared, logShared } from '../../../storage/segment/log-context.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
+import type { FileRegion } from '../../../storage/segment/file-region.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { batchesIn, collect, LIMITS, NOW, records } from '../log/log-kit.ts'
 
 const BUDGET = 4
 
-/** Logs that share a descriptor budget and have no tail cache, so every read goes to a file. */
+/** Logs that share a descriptor budget, and cache only their last block. */
 class Shelf {
   readonly clock = new VirtualClock(NOW)
   readonly memory = new MemoryFileSystem({
@@ -61,6 +62,14 @@ class Shelf {
     return baseOffset
   }
 
+  /** Closes and opens all logs, so that every read goes to a file. */
+  restart(): void {
+    for (const [i, log] of this.logs.entries()) {
+      expect(log.close()).toBeUndefined()
+      this.open(i)
+    }
+  }
+
   /** Reads log `i` from `offset`. */
   read(i: number, offset: number): LogSlice {
     const slice = this.logs[i]!.read(offset, 1, { minOneMessage: true })
@@ -73,9 +82,7 @@ class Shelf {
   }
 }
 
-/**
- * Returns the base offset of the first batch in a slice. Without a tail cache, this reads the file.
- */
+/** Returns the base offset of the first batch in a slice, and releases the slice. */
 function firstOffset(slice: LogSlice): number | undefined {
   return batchesIn(collect(slice))[0]?.[0]
 }
@@ -88,6 +95,7 @@ test('writes and reads more logs than the budget allows without exceeding it', (
       expect(shelf.openLogFiles().length).toBeLessThanOrEqual(BUDGET)
     }
   }
+  shelf.restart()
   for (let i = 0; i < 40; i++) {
     for (let offset = 0; offset < 5; offset++) {
       expect(firstOffset(shelf.read(i, offset))).toBe(offset)
@@ -98,15 +106,83 @@ test('writes and reads more logs than the budget allows without exceeding it', (
   expect(shelf.fs.openPaths()).toEqual([])
 })
 
-test('does not close a file that a reader holds, however many others are opened', () => {
+test('reads a slice whose file was closed in the meantime', () => {
   const shelf = new Shelf(10)
   for (let i = 0; i < 10; i++) shelf.append(i)
-  for (const log of shelf.logs) log.sync()
+  shelf.restart()
   const held = [0, 1, 2, 3].map((i) => shelf.read(i, 0))
   for (let i = 4; i < 10; i++) expect(firstOffset(shelf.read(i, 0))).toBe(0)
   for (const slice of held) expect(firstOffset(slice)).toBe(0)
   for (let i = 4; i < 10; i++) expect(firstOffset(shelf.read(i, 0))).toBe(0)
   expect(shelf.openLogFiles().length).toBeLessThanOrEqual(BUDGET)
+})
+
+test('background reads take turns, and leave files for appends', () => {
+  const shelf = new Shelf(20)
+  for (let i = 0; i < 20; i++) for (let n = 0; n <= i % 3; n++) shelf.append(i)
+  shelf.restart()
+  const found = shelf.logs.map((_, i) => {
+    const region = shelf.read(i, i % 3).parts[0] as FileRegion
+    const result = { bytes: Buffer.alloc(region.byteLength), error: undefined as unknown }
+    region.readLater(result.bytes, 0, region.byteLength, (error) => (result.error = error))
+    return result
+  })
+  for (let i = 0; i < 20; i++) {
+    shelf.append(i)
+    expect(shelf.openLogFiles().length).toBeLessThanOrEqual(BUDGET)
+  }
+  shelf.clock.settle()
+  expect(found.map(({ bytes, error }) => [error, batchesIn(bytes)[0]?.[0]])).toEqual(
+    shelf.logs.map((_, i) => [null, i % 3]),
+  )
+})
+
+test('a background read that cannot open its file fails later, and ends its turn', () => {
+  const shelf = new Shelf(2, 1)
+  shelf.append(0)
+  shelf.restart()
+  const region = shelf.read(0, 0).parts[0] as FileRegion
+  shelf.append(1)
+  const results: (string | undefined)[] = []
+  const read = () => region.readLater(Buffer.alloc(8), 0, 8, (e) => results.push(e?.message))
+  shelf.fs.decide(({ kind }) => (kind === 'open' ? { kind: 'fail', code: 'EMFILE' } : undefined))
+  read()
+  expect([region.descriptor, results]).toEqual([-1, []])
+  shelf.fs.decide(() => undefined)
+  read()
+  shelf.clock.settle()
+  expect(results).toEqual([expect.stringContaining('EMFILE'), undefined])
+})
+
+test('keeps the file of a deleted segment for its slices, while other files can be closed', () => {
+  const shelf = new Shelf(10)
+  for (let i = 0; i < 10; i++) shelf.append(i)
+  while (shelf.logs[0]!.segments().length === 1) shelf.append(0)
+  shelf.restart()
+  const held = [shelf.read(0, 0), shelf.read(0, 0)]
+  const readOthers = () => {
+    for (let i = 1; i < 10; i++) expect(firstOffset(shelf.read(i, 0))).toBe(0)
+  }
+  readOthers()
+  expect(shelf.logs[0]!.deleteRecordsBefore(shelf.logs[0]!.logEndOffset)).toBeUndefined()
+  shelf.clock.advance(2 * LIMITS.fileDeleteDelayMs)
+  for (const slice of held) {
+    readOthers()
+    expect(firstOffset(slice)).toBe(0)
+  }
+  expect(shelf.openLogFiles()).not.toContain('/logs/t-0/00000000000000000000.log')
+})
+
+test('a slice fails if any later truncation reaches it', () => {
+  const shelf = new Shelf(1)
+  for (let i = 0; i < 4; i++) shelf.append(0)
+  shelf.restart()
+  const kept = shelf.read(0, 0)
+  const replaced = shelf.read(0, 1)
+  for (const offset of [3, 1]) expect(shelf.logs[0]!.truncateTo(offset)).toBeUndefined()
+  shelf.append(0)
+  expect(firstOffset(kept)).toBe(0)
+  expect(() => collect(replaced)).toThrow('EIO')
 })
 
 test('keeps a file open until its background sync completes', () => {
@@ -190,7 +266,10 @@ test('closes idle files when the process runs out of descriptors', () => {
 test('fails after a few retries if no file can be closed', () => {
   const shelf = new Shelf(2)
   shelf.append(0)
+  shelf.restart()
   const held = shelf.read(0, 0)
+  const region = held.parts[0] as FileRegion
+  region.readLater(Buffer.alloc(8), 0, 8, () => undefined)
   let rejected = 0
   shelf.fs.decide(({ kind }) => {
     if (kind !== 'open') return undefined
@@ -213,7 +292,7 @@ test.each(seedsOf(1, 5))(
     const below = (count: number): number => random.uint32() % count
     const budget = 1 + below(6)
     const shelf = new Shelf(12, budget)
-    const held: { slice: LogSlice; offset: number }[] = []
+    let held: { slice: LogSlice; offset: number; log: Log }[] = []
     for (let step = 0; step < 600; step++) {
       const i = below(12)
       const log = shelf.logs[i]!
@@ -221,12 +300,16 @@ test.each(seedsOf(1, 5))(
       if (kind < 3) shelf.append(i)
       else if (kind < 5 && log.logEndOffset > 0) {
         const offset = below(log.logEndOffset)
-        held.push({ slice: shelf.read(i, offset), offset })
+        held.push({ slice: shelf.read(i, offset), offset, log })
       } else if (kind === 5) log.syncLater((failure) => expect(failure).toBeUndefined())
       else if (kind === 6) shelf.clock.settle()
       else if (below(4) === 0) {
         shelf.clock.settle()
         const end = log.logEndOffset
+        // The slices of a closed log may lose their files to other logs.
+        for (const { slice, offset } of held.filter((one) => one.log === log))
+          expect(firstOffset(slice)).toBe(offset)
+        held = held.filter((one) => one.log !== log)
         expect(log.close()).toBeUndefined()
         expect(shelf.open(i).logEndOffset).toBe(end)
       }
@@ -234,8 +317,8 @@ test.each(seedsOf(1, 5))(
         const { slice, offset } = held.splice(below(held.length), 1)[0]!
         expect(firstOffset(slice)).toBe(offset)
       }
-      // Readers hold at most five files, and a sync in flight holds one file per log.
-      expect(shelf.shared.files.size).toBeLessThanOrEqual(budget + 5 + 12)
+      // A sync in flight holds one file per log.
+      expect(shelf.shared.files.size).toBeLessThanOrEqual(budget + 12)
     }
     for (const { slice, offset } of held) expect(firstOffset(slice)).toBe(offset)
     for (let i = 0; i < 12; i++) {

@@ -19,7 +19,7 @@ export type PartitionResponse = Mutable<TopicResponse['partitions'][number]>
 export interface PartitionResult {
   readonly requested: FetchPartition
   readonly response: PartitionResponse
-  /** Holds memory or a file until it is released, which must happen exactly once. */
+  /** Holds memory or a lease on a file until it is released, which must happen exactly once. */
   readonly records: LogSlice | null
   /** True if the readable end of the log is in a later segment than these records. */
   readonly hasLaterSegments?: boolean
