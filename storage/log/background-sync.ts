@@ -84,6 +84,9 @@ export class SyncSlots {
   #taken = 0
   /** The syncs that are waiting for a slot, oldest first. */
   readonly #waiting: SlotRequest[] = []
+  /** The syncs that have got a slot while another one was starting. */
+  readonly #starting: SlotRequest[] = []
+  #isStarting = false
   #wasUrgent = false
 
   constructor(maxSlots: number) {
@@ -107,14 +110,29 @@ export class SyncSlots {
    */
   pass(request: SlotRequest): void {
     this.#waiting.push(request)
-    this.#next()!.begin()
+    this.#begin(this.#next()!)
   }
 
   giveBack(): void {
     assert(this.#taken > 0, 'a slot is released only once')
     const next = this.#next()
     if (next === undefined) this.#taken--
-    else next.begin()
+    else this.#begin(next)
+  }
+
+  /**
+   * A sync with nothing left to do releases its slot inside `begin`. Recursion would overflow the
+   * stack if many logs are waiting.
+   */
+  #begin(request: SlotRequest): void {
+    this.#starting.push(request)
+    if (this.#isStarting) return
+    this.#isStarting = true
+    try {
+      while (this.#starting.length > 0) this.#starting.shift()!.begin()
+    } finally {
+      this.#isStarting = false
+    }
   }
 
   /** Picks the next sync. Urgent ones get every second turn, so that no sync starves. */

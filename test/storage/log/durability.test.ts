@@ -195,6 +195,23 @@ test('limits concurrent syncs to the number of slots and serves logs in order', 
   expect(() => slots.giveBack()).toThrow('once')
 })
 
+test('many waiting syncs that have nothing left to do finish in order, without recursion', () => {
+  const slots = new SyncSlots(1)
+  const all = Array.from({ length: 20_000 }, (_, i) => i)
+  const begun: number[] = []
+  slots.take({ begin: () => undefined, isUrgent: () => true })
+  for (const i of all) {
+    const begin = () => {
+      begun.push(i)
+      slots.giveBack()
+    }
+    slots.take({ begin, isUrgent: () => true })
+  }
+  slots.giveBack()
+  expect(begun).toEqual(all)
+  expect(() => slots.giveBack()).toThrow('once')
+})
+
 test('a sync needed for an acknowledgement waits for at most a few files of other logs', () => {
   const kit = new LogKit({ segmentBytes: 1 })
   const syncSlots = new SyncSlots(1)
