@@ -3,6 +3,7 @@ import http from 'node:http'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Clusters } from '../../src/testing/control-port/clusters.ts'
 import { openControlPort } from '../../src/testing/control-port/control-port.ts'
+import { fixtureOf } from '../../src/testing/fixture/fixture.ts'
 import { startKafka } from '../../src/testing/index.ts'
 import { remoteKafka } from '../../src/testing/remote.ts'
 
@@ -150,4 +151,40 @@ test('passes on header pairs, the partitioner and keepRecords', async () => {
   await expect(kafka.produce('keys', { value: 'x', partitioner: 'md5' })).rejects.toThrow(
     'Invalid partitioner: expected one of murmur2, crc32, fnv1a, got "md5".',
   )
+})
+
+test('waitFor sees each record once if several arrive in an earlier partition', async () => {
+  await kafka.createTopic('split', 2)
+  await kafka.produce('split', { value: 'a', partition: 1 })
+  const seen: string[] = []
+  await kafka.waitFor('split', ({ value }, all) => {
+    seen.push(value)
+    const later = ['b', 'c', 'd'].map((one) => ({ value: one, partition: 0 }))
+    if (all.length === 1) void local.produce('split', later)
+    return all.length === 4
+  })
+  expect(seen).toEqual(['a', 'b', 'c', 'd'])
+})
+
+test('waitFor reads the topic over one connection, however many records arrive', async () => {
+  const connect = vi.spyOn(fixtureOf(local).cluster, 'connect')
+  onTestFinished(() => connect.mockRestore())
+  await kafka.produce('orders', Array(50).fill('x'))
+  expect((await kafka.waitFor('orders', { count: 50 })).offset).toBe(49)
+  // The second connection belongs to the wait that builds the message of a timeout.
+  expect(connect.mock.calls.length).toBeLessThanOrEqual(2)
+})
+
+test('waitFor sees no record twice after a restart of the broker', async () => {
+  await kafka.produce('orders', 'a', 'b')
+  const seen: string[] = []
+  let restarted: Promise<void>
+  const matches = ({ value }) => {
+    seen.push(value)
+    if (value === 'b') restarted ??= local.restartBroker(1).then(() => local.produce('orders', 'c'))
+    return value === 'c'
+  }
+  await kafka.waitFor('orders', matches, { timeoutMs: 20_000 })
+  await restarted
+  expect(seen).toEqual(['a', 'b', 'c'])
 })

@@ -1,5 +1,6 @@
 // The control port's routes that produce, read and wait for records.
 import { memberText, parseExact } from '../../../base/exact-json.ts'
+import { checkTopicName } from '../arguments/arguments.ts'
 import { nthMatch } from '../arguments/record-wait.ts'
 import { fixtureOf } from '../fixture/fixture.ts'
 import type { TestKafka } from '../kafka.ts'
@@ -104,16 +105,9 @@ async function* followTopic(
   query: URLSearchParams,
   signal: AbortSignal,
 ): AsyncGenerator {
-  let given = 0
-  while (!signal.aborted) {
-    const isNext = (_: KafkaRecord, all: readonly KafkaRecord[]): boolean => all.length > given
-    const options = { signal, timeoutMs: 2 ** 31 - 1 }
-    yield recordJson(
-      await fixtureOf(kafka).waits.forRecord(topic, { matches: isNext }, options),
-      query,
-    )
-    given++
-  }
+  checkTopicName(topic)
+  for await (const records of fixtureOf(kafka).records.reader.follow(topic, signal))
+    yield* records.map((one) => recordJson(one, query))
 }
 
 function criteriaFrom({ body, bodyText }: ControlRequest): Readonly<Record<string, unknown>> {
