@@ -1,7 +1,10 @@
 // Implements kafka-delete-records, which deletes the records before a given offset in each
 // partition.
-import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
+import { groupBy } from '../../../base/maps.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { type Deletion, deleteRecordsAt } from '../../client/delete-all-records.ts'
+import type { Client } from '../../client/index.ts'
+import { formatTopicPartition } from '../../client/topic-partition.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { javaError } from './java-error.ts'
 import { partitionsOf } from './json-file.ts'
@@ -42,28 +45,43 @@ export async function deleteRecords(
   }
   return withToolClient(context, servers, async (client) => {
     context.out('Executing records delete operation\n')
-    const lines: string[] = []
-    for (const { topic, partition, offset } of wanted) {
-      const { topics } = await client.metadata([topic])
-      const to = topics[0]!.partitions.find((one) => one.partitionIndex === partition)?.leaderId
-      const place = `partition: ${topic}-${partition}\t`
-      if (to === undefined || to < 0) {
-        const code =
-          to === undefined ? errors.UNKNOWN_TOPIC_OR_PARTITION : errors.NOT_LEADER_OR_FOLLOWER
-        lines.push(`${place}error: ${javaError(code, null)}\n`)
-        continue
-      }
-      const partitions = [{ partitionIndex: partition, offset }]
-      const draft = { topics: [{ name: topic, partitions }], timeoutMs: client.requestTimeoutMs }
-      const response = await client.send(DeleteRecords, draft, { to })
-      const { errorCode, lowWatermark } = response.topics[0]!.partitions[0]!
-      lines.push(
-        errorCode === errors.NONE
-          ? `${place}low_watermark: ${lowWatermark}\n`
-          : `${place}error: ${javaError(errorCode, null)}\n`,
-      )
-    }
+    const outcomes = await deleteAtLeaders(client, wanted)
+    const lines = wanted.map(
+      (one) => `partition: ${formatTopicPartition(one)}\t${outcomes.get(one)}\n`,
+    )
     context.out(`Records delete operation completed:\n${lines.join('')}`)
     return 0
   })
+}
+
+/** Sends one request to each leader, and returns the printed outcome of each deletion. */
+async function deleteAtLeaders(
+  client: Client,
+  wanted: readonly Deletion[],
+): Promise<Map<Deletion, string>> {
+  const { topics } = await client.metadata([...new Set(wanted.map(({ topic }) => topic))])
+  const leaders = new Map<string, number>()
+  for (const { name, partitions } of topics) {
+    for (const { partitionIndex: partition, leaderId } of partitions)
+      leaders.set(formatTopicPartition({ topic: name!, partition }), leaderId)
+  }
+  const outcomes = new Map<Deletion, string>()
+  for (const [to, led] of groupBy(wanted, (one) => leaders.get(formatTopicPartition(one)))) {
+    if (to === undefined || to < 0) {
+      const code =
+        to === undefined ? errors.UNKNOWN_TOPIC_OR_PARTITION : errors.NOT_LEADER_OR_FOLLOWER
+      for (const one of led) outcomes.set(one, `error: ${javaError(code, null)}`)
+      continue
+    }
+    for (const [index, result] of (await deleteRecordsAt(client, to, led)).entries()) {
+      const { errorCode, lowWatermark } = result
+      outcomes.set(
+        led[index]!,
+        errorCode === errors.NONE
+          ? `low_watermark: ${lowWatermark}`
+          : `error: ${javaError(errorCode, null)}`,
+      )
+    }
+  }
+  return outcomes
 }
