@@ -85,6 +85,7 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     await shows(page.locator('#collector'), /^collector-\d is active/)
     expectStatus(401, '/api/account')
     expectStatus(422, '"amount":71')
+    expectStatus(422, '"amount":72')
     await useWallets(page, run)
   }),
 
