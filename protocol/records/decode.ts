@@ -8,6 +8,7 @@ import {
   addSequence,
   checkBatch,
 } from './batch.ts'
+import { asBuffer } from './binary.ts'
 import type { Codecs } from './compression/codecs.ts'
 import { RecordCursor, addTimestamp } from './record.ts'
 
@@ -115,14 +116,17 @@ export function decodeRecord(batch: BatchView, cursor: RecordCursor): DecodedRec
   }
 }
 
+type HeaderFields = Readonly<Pick<RecordCursor, 'bytes' | 'headersStart' | 'headerCount'>>
+
 /** Decodes the headers of the current record. The cursor has already checked their bounds. */
-export function decodeHeaders(cursor: RecordCursor): RecordHeader[] {
+export function decodeHeaders(cursor: HeaderFields): RecordHeader[] {
   return cursor.headerCount === 0 ? [] : readHeaders(cursor)
 }
 
-function readHeaders(cursor: RecordCursor): RecordHeader[] {
+function readHeaders(cursor: HeaderFields): RecordHeader[] {
   const headers: RecordHeader[] = []
   const { bytes } = cursor
+  const buffer = asBuffer(bytes)
   let at = cursor.headersStart
   function length(): number {
     let value = 0
@@ -134,7 +138,7 @@ function readHeaders(cursor: RecordCursor): RecordHeader[] {
   }
   for (let i = 0; i < cursor.headerCount; i++) {
     const keyLength = length()
-    const key = Buffer.from(bytes.buffer, bytes.byteOffset + at, keyLength).toString('utf8')
+    const key = buffer.toString('utf8', at, at + keyLength)
     at += keyLength
     const valueLength = length()
     headers.push({ key, value: slice(bytes, at, valueLength) })
@@ -146,4 +150,21 @@ function readHeaders(cursor: RecordCursor): RecordHeader[] {
 /** Returns a view of a key or value, or null if its length is negative. */
 export function slice(bytes: Uint8Array, start: number, length: number): Uint8Array | null {
   return length < 0 ? null : bytes.subarray(start, start + length)
+}
+
+/** Like `slice`, for many views of the same bytes. */
+export type Slicer = (start: number, length: number) => Uint8Array | null
+
+type ViewConstructor = new (buffer: ArrayBufferLike, start: number, length: number) => Uint8Array
+
+/**
+ * Node's `subarray` looks up the underlying memory and validates its arguments in every call. This
+ * looks it up once, and calls the constructor that `subarray` uses. Runtimes that have no such
+ * separate constructor use `subarray`.
+ */
+export function slicerOf(bytes: Uint8Array): Slicer {
+  const { buffer, byteOffset, constructor } = bytes
+  const View = (constructor as { [Symbol.species]?: ViewConstructor | null })[Symbol.species]
+  if (!View || View === constructor) return (start, length) => slice(bytes, start, length)
+  return (start, length) => (length < 0 ? null : new View(buffer, byteOffset + start, length))
 }

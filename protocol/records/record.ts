@@ -52,6 +52,8 @@ export class RecordCursor {
   valueLength = 0
   headersStart = 0
   headerCount = 0
+  /** The size of the keys and values of the headers. Outdated if `headerCount` is 0. */
+  headerBytes = 0
   fault: RecordFault | undefined
   #at = 0
   #end = 0
@@ -245,12 +247,29 @@ export class RecordCursor {
     if (count < 0 || count > this.#end - this.#at) {
       this.#fail('A record has an invalid number of headers.')
     }
-    for (let i = 0; i < count && this.fault === undefined; i++) {
-      const keyLength = this.#varint()
-      if (keyLength < 0) this.#fail('A header has a negative key size.')
-      this.#skip(keyLength)
-      this.#skip(this.#length())
+    const bytes = this.bytes
+    const end = this.#end
+    let at = this.#at
+    let total = 0
+    // Keys and values alternate. The position is a local variable, which makes the loop much faster.
+    for (let i = 0; i < 2 * count && this.fault === undefined; i++) {
+      let length = at < end ? bytes[at]! : 0x80
+      if (length < 0x80) {
+        length = (length >> 1) ^ -(length & 1)
+        at++
+      } else {
+        this.#at = at
+        length = this.#varint()
+        at = this.#at
+      }
+      if (length > end - at) this.#fail('The fields of a record do not match its declared size.')
+      else if (length >= 0) {
+        at += length
+        total += length
+      } else if (i % 2 === 0) this.#fail('A header has a negative key size.')
     }
+    this.#at = at
+    this.headerBytes = total
   }
 
   #skip(length: number): number {

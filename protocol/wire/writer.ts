@@ -4,6 +4,7 @@
 import { pushAll } from '../../base/arrays.ts'
 import { assert } from '../../base/assert.ts'
 import { isBytes } from '../../base/built-in-types.ts'
+import { type Binary, putBinary } from '../records/binary.ts'
 import { EncodedItems, type Part, type RecordParts } from './part.ts'
 import { MAX_STRING_BYTES } from './reader.ts'
 
@@ -80,6 +81,14 @@ export class Writer {
     if (this.#references.length > 0 || this.position === from) return -1
     this.start = this.position
     return from
+  }
+
+  /** Like take(), for bytes without referenced parts. */
+  takeBytes(): Buffer {
+    assert(this.#references.length === 0, 'takeBytes() cannot return referenced parts')
+    const from = this.start
+    this.start = this.position
+    return this.buffer.subarray(from, this.position)
   }
 
   /** Copies the bytes written since the last `take` into a new buffer. Throws for file regions. */
@@ -204,10 +213,9 @@ export class Writer {
   }
 
   /** Copies the bytes without a length prefix. */
-  raw(value: Uint8Array): void {
-    this.room(value.byteLength)
-    this.buffer.set(value, this.position)
-    this.position += value.byteLength
+  raw(value: Binary): void {
+    this.room(value.length)
+    this.position = putBinary(this.buffer, this.position, value)
   }
 
   /**

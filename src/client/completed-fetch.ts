@@ -112,7 +112,7 @@ export class CompletedFetch {
       if (offset < next || offset >= this.#end) continue
       const record = budget.asViews ? new RecordView(header, records) : recordOf(header, records)
       // The minimum is 1, so that a byte limit also limits the number of empty records.
-      const size = Math.max(1, sizeOf(records, record.headers))
+      const size = Math.max(1, sizeOf(records))
       isHeld = !budget.isEmpty && (budget.records <= 0 || size > budget.bytes)
       if (isHeld) break
       budget.isEmpty = false

@@ -49,6 +49,8 @@ export interface ConsumeOptions {
   readonly committed?: boolean
   /** Ends the iteration when aborted. */
   readonly signal?: AbortSignal
+  /** Yield the records as RecordView objects instead of plain objects. Default: false. */
+  readonly asViews?: boolean
   readonly maxWaitMs?: number
   readonly maxBytes?: number
   /** Overrides the options of the fetcher, such as its size limits. */
@@ -206,7 +208,7 @@ class TopicReader {
     try {
       for (;;) {
         if (signal?.aborted === true) return
-        const polled = fetcher.step()
+        const polled = fetcher.step(this.#options.asViews)
         if (polled.length === 0) fetcher.throwIfFailed()
         if (this.#isReported && !fetcher.isFailing()) this.#report(null)
         const records: ConsumedRecord[] = []

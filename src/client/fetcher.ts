@@ -93,6 +93,8 @@ const MAX_BUFFERED_BYTES = 16 * 1024 * 1024
 const MAX_BUFFERED_RESPONSES = 2
 /** The maximum size of the keys, values and headers that one `step` returns. */
 const STEP_BYTES = 8 * 1024 * 1024
+/** More records would survive a garbage collection, which then has to copy them. */
+const STEP_RECORDS = 8192
 
 export class Fetcher {
   readonly #client: Client
@@ -285,9 +287,15 @@ export class Fetcher {
    * Returns the buffered records of one leader, for a loop that alternates `step` and `ready`. A
    * large compressed batch takes several steps.
    */
-  step(): PolledPartition[] {
+  step(asViews = false): PolledPartition[] {
     const first = [...this.#states.values()].find(hasBuffered)
-    const budget = { records: Infinity, bytes: STEP_BYTES, isEmpty: true, isStepwise: true }
+    const budget = {
+      records: STEP_RECORDS,
+      bytes: STEP_BYTES,
+      isEmpty: true,
+      isStepwise: true,
+      asViews,
+    }
     const polled = first === undefined ? [] : this.take(budget, first.leader!.nodeId)
     // A Fetch that waits for records would block the owner's own requests on a shared client.
     this.#fetch('backlog')

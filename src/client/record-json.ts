@@ -9,7 +9,9 @@ import {
   TOO_DEEP_TO_STORE,
 } from '../../base/json-nesting.ts'
 import { shortened } from '../../base/printable.ts'
+import { asBuffer, putBinary } from '../../protocol/records/binary.ts'
 import type { RecordHeader } from '../../protocol/records/decode.ts'
+import { Writer } from '../../protocol/wire/writer.ts'
 import { isBytes, isObject } from '../../base/built-in-types.ts'
 
 /** A key or value that was decoded with a schema. */
@@ -24,28 +26,111 @@ export interface PrintableRecord {
   readonly topic?: string | undefined
   readonly partition?: number | undefined
   readonly offset?: number | undefined
-  readonly timestamp?: number | string | undefined
+  readonly timestamp?: number | undefined
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
   readonly headers: readonly RecordHeader[]
-  readonly decoded?: Readonly<Record<'key' | 'value', DecodedField | undefined>>
+  readonly decoded?: Readonly<Record<'key' | 'value', DecodedField | undefined>> | undefined
+}
+
+const QUOTE = 0x22
+/** The JSON escape of each ASCII character that needs one. */
+const ESCAPES = Array.from({ length: 0x80 }, (_, code) => {
+  const text = JSON.stringify(String.fromCharCode(code)).slice(1, -1)
+  return text.length > 1 ? text : undefined
+})
+
+export function formatRecordJson(record: PrintableRecord): string {
+  const out = new Writer(256)
+  writeRecordJson(out, record)
+  return out.toBuffer().toString().slice(0, -1)
 }
 
 /**
- * Formats a record as one line of JSON, without the line break. Decoded JSON is inserted as text,
- * so that large numbers keep all their digits.
+ * Writes a record as one line of JSON, with its line break. Decoded JSON is inserted as text, so
+ * that large numbers keep all their digits. Building strings instead would take three times as long.
  */
-export function formatRecordJson(record: PrintableRecord): string {
+export function writeRecordJson(out: Writer, record: PrintableRecord): void {
   const { topic, partition, offset, timestamp, headers, decoded } = record
-  const field = (name: 'key' | 'value') =>
-    decoded?.[name]?.json ?? JSON.stringify(jsonBytes(record[name]))
-  const position = JSON.stringify({ topic, partition, offset, timestamp }).slice(1, -1)
-  const rest = JSON.stringify({
-    headers: headers.map((header) => [header.key, jsonBytes(header.value)]),
-    keySchema: decoded?.key?.schema,
-    valueSchema: decoded?.value?.schema,
-  }).slice(1)
-  return `{${position}${position && ','}"key":${field('key')},"value":${field('value')},${rest}`
+  out.raw('{')
+  if (topic !== undefined) {
+    out.raw('"topic":')
+    writeString(out, topic)
+    out.raw(',')
+  }
+  writeNumber(out, '"partition":', partition)
+  writeNumber(out, '"offset":', offset)
+  writeNumber(out, '"timestamp":', timestamp)
+  out.raw('"key":')
+  writeField(out, record.key, decoded?.key)
+  out.raw(',"value":')
+  writeField(out, record.value, decoded?.value)
+  out.raw(',"headers":[')
+  for (let i = 0; i < headers.length; i++) {
+    out.raw(i === 0 ? '[' : ',[')
+    writeString(out, headers[i]!.key)
+    out.raw(',')
+    writeField(out, headers[i]!.value)
+    out.raw(']')
+  }
+  out.raw(']')
+  writeSchema(out, ',"keySchema":', decoded?.key)
+  writeSchema(out, ',"valueSchema":', decoded?.value)
+  out.raw('}\n')
+}
+
+function writeNumber(out: Writer, prefix: string, value: number | undefined): void {
+  if (value === undefined) return
+  out.raw(prefix)
+  out.raw(Number.isFinite(value) ? `${value}` : 'null')
+  out.raw(',')
+}
+
+function writeString(out: Writer, text: string): void {
+  // Most names need neither escapes nor encoding.
+  if (!/^[\w.-]*$/.test(text)) return out.raw(Buffer.from(JSON.stringify(text)))
+  out.raw('"')
+  out.raw(text)
+  out.raw('"')
+}
+
+function writeSchema(out: Writer, prefix: string, field: DecodedField | undefined): void {
+  if (field?.schema !== undefined) out.raw(Buffer.from(prefix + JSON.stringify(field.schema)))
+}
+
+function writeField(out: Writer, bytes: Uint8Array | null, decoded?: DecodedField): void {
+  if (decoded !== undefined) return out.raw(Buffer.from(decoded.json))
+  if (bytes === null) return out.raw('null')
+  const shown = isAscii(bytes) ? '' : jsonBytes(bytes)
+  if (typeof shown === 'string') writeEscaped(out, bytes)
+  else out.raw(JSON.stringify(shown))
+}
+
+function isAscii(bytes: Uint8Array): boolean {
+  for (let i = 0; i < bytes.length; i++) if (bytes[i]! >= 0x80) return false
+  return true
+}
+
+/** Writes valid UTF-8 as a JSON string. */
+function writeEscaped(out: Writer, text: Uint8Array): void {
+  const { length } = text
+  out.room(length + 2)
+  let { buffer, position } = out
+  buffer[position++] = QUOTE
+  for (let i = 0; i < length; i++) {
+    const byte = text[i]!
+    const escape = byte < 0x80 ? ESCAPES[byte] : undefined
+    if (escape === undefined) {
+      buffer[position++] = byte
+      continue
+    }
+    out.position = position
+    out.room(escape.length + length - i)
+    buffer = out.buffer
+    position = putBinary(buffer, out.position, escape)
+  }
+  buffer[position++] = QUOTE
+  out.position = position
 }
 
 /**
@@ -66,9 +151,11 @@ export function json(value: unknown): string {
 /** Returns the bytes as text if they are valid UTF-8, and as { base64 } otherwise. */
 export function jsonBytes(bytes: Uint8Array | null): string | { base64: string } | null {
   if (bytes === null) return null
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const text = buffer.toString('utf8')
-  return Buffer.from(text).equals(buffer) ? text : { base64: buffer.toString('base64') }
+  const buffer = asBuffer(bytes)
+  const text = buffer.toString()
+  // Decoding replaces each invalid sequence with U+FFFD, which valid text can contain too.
+  const isText = !text.includes('\uFFFD') || Buffer.from(text).equals(buffer)
+  return isText ? text : { base64: buffer.toString('base64') }
 }
 
 export interface ParsedField {

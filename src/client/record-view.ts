@@ -1,6 +1,6 @@
 // A consumed record that refers to the bytes of its batch. Creating a Buffer costs more than
 // parsing a record, so a reader that can work on the bytes in place never has to create one.
-import { slice } from '../../protocol/records/decode.ts'
+import { type Slicer, slicerOf } from '../../protocol/records/decode.ts'
 import type { RecordsPart } from '../../protocol/records/decode-parts.ts'
 import {
   addSequence,
@@ -31,8 +31,8 @@ export interface BatchHeader {
   readonly logAppendTime: number | null
   readonly producerId: number
   readonly isTransactional: boolean
-  /** Returns a view of the part's bytes, or null if `length` is negative. */
-  readonly slice: (start: number, length: number) => Uint8Array | null
+  /** Returns views of the part's bytes. */
+  readonly slice: Slicer
 }
 
 export function headerOf({ batch, records }: RecordsPart, partition: number): BatchHeader {
@@ -48,20 +48,6 @@ export function headerOf({ batch, records }: RecordsPart, partition: number): Ba
     isTransactional,
     slice: slicerOf(records.bytes),
   }
-}
-
-type ViewConstructor = new (buffer: ArrayBufferLike, start: number, length: number) => Uint8Array
-
-/**
- * Node's `subarray` looks up the underlying memory and validates its arguments in every call. This
- * looks it up once, and calls the constructor that `subarray` uses. Runtimes that have no such
- * separate constructor use `subarray`.
- */
-function slicerOf(bytes: Uint8Array): BatchHeader['slice'] {
-  const { buffer, byteOffset, constructor } = bytes
-  const View = (constructor as { [Symbol.species]?: ViewConstructor | null })[Symbol.species]
-  if (!View || View === constructor) return (start, length) => slice(bytes, start, length)
-  return (start, length) => (length < 0 ? null : new View(buffer, byteOffset + start, length))
 }
 
 /** Returns the current record of the cursor as a plain object. */
@@ -81,39 +67,37 @@ export function recordOf(batch: BatchHeader, cursor: RecordCursor): ConsumedReco
   return logAppendTime === null ? record : { ...record, isLogAppendTime: true }
 }
 
-/** Returns the size of a record's key, value and headers. */
-export function sizeOf(
-  { keyLength, valueLength }: Pick<RecordCursor, 'keyLength' | 'valueLength'>,
-  headers: readonly RecordHeader[],
-): number {
-  let size = Math.max(0, keyLength) + Math.max(0, valueLength)
-  for (const header of headers) size += header.key.length + (header.value?.length ?? 0)
-  return size
+/** Returns the size of the key, the value and the headers of the cursor's current record. */
+export function sizeOf({ keyLength, valueLength, headerCount, headerBytes }: RecordCursor): number {
+  return Math.max(0, keyLength) + Math.max(0, valueLength) + (headerCount === 0 ? 0 : headerBytes)
 }
 
 /** Most fields are getters, so spreading a view does not copy them. */
 export class RecordView implements ConsumedRecord {
   readonly offset: number
   readonly timestamp: number
-  readonly headers: readonly RecordHeader[]
   /** The bytes that `keyStart` and `valueStart` point into. A length of -1 means null. */
   readonly bytes: Uint8Array
   readonly keyStart: number
   readonly keyLength: number
   readonly valueStart: number
   readonly valueLength: number
+  readonly headersStart: number
+  readonly headerCount: number
   readonly #batch: BatchHeader
+  #headers: readonly RecordHeader[] | undefined
 
   /** Captures the current record of the cursor. */
   constructor(batch: BatchHeader, cursor: RecordCursor) {
     this.offset = batch.baseOffset + cursor.offsetDelta
     this.timestamp = batch.logAppendTime ?? addTimestamp(batch.baseTimestamp, cursor.timestampDelta)
-    this.headers = decodeHeaders(cursor)
     this.bytes = cursor.bytes
     this.keyStart = cursor.keyStart
     this.keyLength = cursor.keyLength
     this.valueStart = cursor.valueStart
     this.valueLength = cursor.valueLength
+    this.headersStart = cursor.headersStart
+    this.headerCount = cursor.headerCount
     this.#batch = batch
   }
 
@@ -123,6 +107,10 @@ export class RecordView implements ConsumedRecord {
 
   get value(): Uint8Array | null {
     return this.#batch.slice(this.valueStart, this.valueLength)
+  }
+
+  get headers(): readonly RecordHeader[] {
+    return (this.#headers ??= decodeHeaders(this))
   }
 
   get partition(): number {
@@ -140,10 +128,5 @@ export class RecordView implements ConsumedRecord {
   get sequence(): number {
     const { baseSequence, baseOffset } = this.#batch
     return baseSequence < 0 ? NO_SEQUENCE : addSequence(baseSequence, this.offset - baseOffset)
-  }
-
-  /** The size of the key, the value and the headers. */
-  get size(): number {
-    return sizeOf(this, this.headers)
   }
 }

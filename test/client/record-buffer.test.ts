@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
 import { Consumer, partitionOfKey, Producer, type RecordBuffer } from '../../src/client/index.ts'
+import type { RecordView } from '../../src/client/record-view.ts'
 import { recordsOf } from '../support/broker-client.ts'
 import { send, startHarness } from './cluster-harness.ts'
 
@@ -92,5 +93,24 @@ test('pollBacklog returns the records that are known to exist, and does not wait
   }
   expect(letters.join('')).toBe('abcde')
   expect(cluster.clock.monotonic() - start).toBeLessThan(options.timeoutMs)
+  await pass(consumer.close())
+})
+
+test('a view decodes its headers only when they are read, and they count towards maxBytes', async () => {
+  const { create, newClient, pass } = await startHarness()
+  await create('t', 1)
+  const producer = new Producer({ client: newClient() })
+  const value = 'v'.repeat(200)
+  await pass(sendAll(producer, filled(producer, 'abc', value)))
+  const codecs = new Codecs()
+  const consumer = new Consumer({ client: newClient(), codecs, reset: () => 'earliest' })
+  consumer.assign([{ topic: 't', partition: 0 }])
+  const maxBytes = 3 * `ah${value}${value}`.length - 1
+  const [{ records }] = await pass(consumer.poll({ timeoutMs: 10_000, maxBytes, asViews: true }))
+  expect(records).toHaveLength(2)
+  const { bytes, headersStart, headers } = Object.assign({}, records[0] as RecordView)
+  expect(headers).toBeUndefined()
+  bytes[headersStart + 1] = 'H'.charCodeAt(0)
+  expect(records.map((one) => one.headers.map(({ key }) => key))).toEqual([['H'], ['h']])
   await pass(consumer.close())
 })

@@ -1,5 +1,17 @@
+import { isUtf8 } from 'node:buffer'
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { formatRecordJson, parseRecordJson } from '../../src/client/record-json.ts'
+import { Writer } from '../../protocol/wire/writer.ts'
+import { parseRecordJson, writeRecordJson } from '../../src/client/record-json.ts'
+
+/** The small slab makes the writer grow in the middle of a field. */
+function formatRecordJson(record): string {
+  const out = new Writer(8)
+  writeRecordJson(out, record)
+  const text = out.takeBytes().toString()
+  expect(text.at(-1)).toBe('\n')
+  return text.slice(0, -1)
+}
 
 const CONTENTS = [
   null,
@@ -23,6 +35,33 @@ test.each(CONTENTS)('keeps every byte of %j', (bytes) => {
   const parsed = parseRecordJson(line)
   expect([parsed.key.bytes, parsed.value.bytes, parsed.headers]).toEqual([bytes, bytes, headers])
   expect([parsed.partition, parsed.timestamp]).toEqual([2, -1])
+})
+
+test('writes the same text as JSON.stringify', () => {
+  const text = fc.oneof(
+    fc.string({ unit: 'binary-ascii' }),
+    fc.string({ unit: 'binary' }),
+    fc.constant('\uFFFD'),
+  )
+  const bytes = fc.option(fc.oneof(fc.uint8Array(), text.map(Buffer.from.bind(Buffer))))
+  const anyRecord = fc.record({
+    topic: text,
+    partition: fc.nat(),
+    offset: fc.maxSafeNat(),
+    timestamp: fc.oneof(fc.maxSafeInteger(), fc.constant(Infinity)),
+    key: bytes,
+    value: bytes,
+    headers: fc.array(fc.record({ key: text, value: bytes })),
+  })
+  const shown = (one) =>
+    one && (isUtf8(one) ? `${Buffer.from(one)}` : { base64: Buffer.from(one).toString('base64') })
+  fc.assert(
+    fc.property(anyRecord, (record) => {
+      const headers = record.headers.map(({ key, value }) => [key, shown(value)])
+      const expected = { ...record, key: shown(record.key), value: shown(record.value), headers }
+      expect(formatRecordJson(record)).toBe(JSON.stringify(expected))
+    }),
+  )
 })
 
 test('omits the fields that are undefined', () => {

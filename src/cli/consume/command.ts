@@ -3,6 +3,7 @@
 // joins a group and commits offsets only with --group.
 import { Backoff } from '../../../base/retry.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
+import { separatorIn } from '../../addons/record-files/form.ts'
 import { consume as read } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
@@ -26,7 +27,7 @@ import {
   topicMatcher,
 } from './selection.ts'
 import { findStartOffsets, isStartingPoint, parseStart } from './start.ts'
-import { parseTemplate } from './template.ts'
+import { lineTemplate, parseTemplate, type Template } from './template.ts'
 
 export const consumeDeclaration = {
   name: 'consume',
@@ -129,24 +130,20 @@ export async function consume(context: CommandContext, words: readonly string[])
     partition: integerOption('--partition', options.partition),
   }
   const max = integerOption('--max', options.max) ?? Infinity
-  const { json, 'key-separator': keySeparator, group, wait } = options
+  const { group, wait } = options
   const committed = !options['no-committed']
   if (options.committed && !committed)
     throw usageFailure('Cannot use --committed with --no-committed.')
-  const template = options.format === undefined ? undefined : parseTemplate(options.format)
-  const showsKeys = json || keySeparator !== undefined
-  if (template !== undefined && showsKeys) {
-    throw usageFailure(`Cannot use --format with --${json ? 'json' : 'key-separator'}.`)
-  }
+  const format = formatOf(options)
   const follow = options.follow || start === 'latest'
   const filter = await parseFilter(context, options, follow)
   const reader = await recordReader(
     context,
     await withOwnRegistry(context, options),
-    template?.showsKeys ?? showsKeys,
+    format === 'json' || format.showsKeys,
     filter,
   )
-  const printer = new Printer(context, { reader, filter, json, keySeparator, template, max })
+  const printer = new Printer(context, { reader, filter, format, max })
   const stopping = new AbortController()
   // A signal handler cannot run while a regular expression backtracks, so Ctrl-C would do nothing.
   if (filter?.mayBacktrack !== true) void stopSignalWithHint(context).then(() => stopping.abort())
@@ -168,6 +165,13 @@ export async function consume(context: CommandContext, words: readonly string[])
     filter?.finish()
     return reader.finish()
   })
+}
+
+function formatOf({ json, format, 'key-separator': separator }: Options): Template | 'json' {
+  if (format === undefined) return json ? 'json' : lineTemplate(separator && separatorIn(separator))
+  const template = parseTemplate(format)
+  if (!json && separator === undefined) return template
+  throw usageFailure(`Cannot use --format with --${json ? 'json' : 'key-separator'}.`)
 }
 
 /** Decodes with the broker's own registry only for a terminal, because a pipe needs the bytes. */
@@ -272,6 +276,7 @@ async function printRecords(reading: ConsumeRun, selected: SelectedTopic): Promi
     : await findStartOffsets(context, client, { ...selected, committed, signal })
   const batches = read(client, topic, {
     codecs: new Codecs(),
+    asViews: true,
     from,
     follow,
     ...(follow && { onRetriableError: (error) => reportOutage(context, topic, error) }),

@@ -222,6 +222,7 @@ async function printNext(reading: ConsumeRun, consumer: Consumer): Promise<boole
   const polled = await consumer.poll({
     timeoutMs: POLL_MS,
     maxRecords: printer.maxPollRecords,
+    asViews: true,
     signal,
   })
   let printed = 0

@@ -1,41 +1,35 @@
 // Prints the records of `samsa consume` as text or JSON, and counts them for --max.
-import { separatorIn } from '../../addons/record-files/form.ts'
+import { Writer } from '../../../protocol/wire/writer.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
-import { formatRecordJson } from '../../client/record-json.ts'
+import { writeRecordJson } from '../../client/record-json.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { RecordReader, ShownRecord } from '../shared/record-schemas.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
 import type { Filter } from './filter.ts'
-import type { Template } from './template.ts'
+import { type Template, writeRecord } from './template.ts'
 
 export interface PrinterOptions {
   readonly reader: RecordReader
   readonly filter: Filter | undefined
-  readonly json: boolean
-  readonly keySeparator: string | undefined
-  readonly template: Template | undefined
+  readonly format: Template | 'json'
   readonly max: number
 }
 
-const NEWLINE = Buffer.from('\n')
-const EMPTY = Buffer.alloc(0)
 const SILENCE_MS = 1000
+const OUTPUT_SLAB_BYTES = 1024 * 1024
 
 export class Printer {
   /** The number of records that may still be printed. */
   left: number
   readonly #context: CommandContext
   readonly #options: PrinterOptions
-  readonly #separator: Buffer | undefined
+  readonly #output = new Writer(OUTPUT_SLAB_BYTES)
   #isSilent = true
 
   constructor(context: CommandContext, options: PrinterOptions) {
     this.left = options.max
     this.#context = context
     this.#options = options
-    const { keySeparator } = options
-    this.#separator =
-      keySeparator === undefined ? undefined : Buffer.from(separatorIn(keySeparator))
   }
 
   /** The number of records that are worth polling for. */
@@ -71,24 +65,15 @@ export class Printer {
   }
 
   #format(topic: string, records: readonly ShownRecord[]): Buffer {
-    const { json, template } = this.#options
-    const parts: Uint8Array[] = []
+    const { format } = this.#options
+    const out = this.#output
     for (const record of records) {
-      if (json) parts.push(Buffer.from(`${formatRecordJson({ topic, ...record })}\n`))
-      else if (template) {
-        const key = bytesOf(record, 'key')
-        const value = bytesOf(record, 'value')
-        parts.push(template.render({ ...record, topic, key, value }))
-      } else {
-        if (this.#separator) parts.push(bytesOf(record, 'key') ?? EMPTY, this.#separator)
-        parts.push(bytesOf(record, 'value') ?? EMPTY, NEWLINE)
+      if (format !== 'json') writeRecord(out, format, record, topic)
+      else {
+        const { partition, offset, timestamp, key, value, headers, decoded } = record
+        writeRecordJson(out, { topic, partition, offset, timestamp, key, value, headers, decoded })
       }
     }
-    return Buffer.concat(parts)
+    return out.takeBytes()
   }
-}
-
-function bytesOf(record: ShownRecord, part: 'key' | 'value'): Uint8Array | null {
-  const decoded = record.decoded?.[part]
-  return decoded === undefined ? record[part] : Buffer.from(decoded.json)
 }

@@ -1,28 +1,35 @@
-// Compiles the template of `samsa consume --format`, which has the placeholders of `kcat -f`.
+// Turns records into the text that `samsa consume` prints without --json. The template of --format
+// has the placeholders of `kcat -f`.
 import { ownValue } from '../../../base/own-value.ts'
-import type { ConsumedRecord } from '../../client/index.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
+import type { Binary } from '../../../protocol/records/binary.ts'
+import type { Writer } from '../../../protocol/wire/writer.ts'
+import type { ShownRecord } from '../shared/record-schemas.ts'
 
-/** The record's key and value are those to print, so they may have been decoded. */
-export type TemplateRecord = ConsumedRecord & { readonly topic: string }
-type Piece = (record: TemplateRecord) => Uint8Array | string | number | null
+/** A string is a binary string, so it suits only ASCII text. */
+type Piece = (record: ShownRecord, topic: string) => Binary | null
 
 export interface Template {
   readonly showsKeys: boolean
-  readonly render: (record: TemplateRecord) => Uint8Array
+  readonly pieces: readonly Piece[]
 }
 
+const keyOf = (record: ShownRecord): Uint8Array | null =>
+  record.decoded?.key === undefined ? record.key : Buffer.from(record.decoded.key.json)
+const valueOf = (record: ShownRecord): Uint8Array | null =>
+  record.decoded?.value === undefined ? record.value : Buffer.from(record.decoded.value.json)
+
 const PLACEHOLDERS: Readonly<Record<string, Piece>> = {
-  s: ({ value }) => value,
-  S: ({ value }) => value?.length ?? -1,
-  R: ({ value }) => {
+  s: valueOf,
+  S: (record) => `${valueOf(record)?.length ?? -1}`,
+  R: (record) => {
     const length = Buffer.alloc(4)
-    length.writeInt32BE(value?.length ?? -1)
+    length.writeInt32BE(valueOf(record)?.length ?? -1)
     return length
   },
-  k: ({ key }) => key,
-  K: ({ key }) => key?.length ?? -1,
-  T: ({ timestamp }) => timestamp,
+  k: keyOf,
+  K: (record) => `${keyOf(record)?.length ?? -1}`,
+  T: ({ timestamp }) => `${timestamp}`,
   h: ({ headers }) =>
     Buffer.concat(
       headers.flatMap(({ key, value }, i) => [
@@ -30,9 +37,9 @@ const PLACEHOLDERS: Readonly<Record<string, Piece>> = {
         value ?? Buffer.from('NULL'),
       ]),
     ),
-  t: ({ topic }) => topic,
-  p: ({ partition }) => partition,
-  o: ({ offset }) => offset,
+  t: (_, topic) => topic,
+  p: ({ partition }) => `${partition}`,
+  o: ({ offset }) => `${offset}`,
   '%': () => '%',
 }
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '\\': '\\' }
@@ -40,19 +47,37 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '
 /** Throws StartFailure. */
 export function parseTemplate(text: string): Template {
   const tokens = text.split(/(%.?|\\x[\da-fA-F]{1,2}|\\[nrt\\])/s)
-  const pieces = tokens.map((token, i): Piece => {
-    if (i % 2 === 0) return () => token
-    if (token.startsWith('\\x')) return () => Buffer.of(Number.parseInt(token.slice(2), 16))
-    if (token.startsWith('\\')) return () => ESCAPES[token[1]!]!
+  const pieces = tokens.flatMap((token, i): Piece | [] => {
+    if (i % 2 === 0) return token === '' ? [] : constant(Buffer.from(token))
+    if (token.startsWith('\\x')) return constant(Buffer.of(Number.parseInt(token.slice(2), 16)))
+    if (token.startsWith('\\')) return constant(Buffer.from(ESCAPES[token[1]!]!))
     return ownValue(PLACEHOLDERS, token.slice(1)) ?? reject(`Unknown placeholder '${token}'`)
   })
   if (!text.includes('%')) reject(`There is no placeholder in '${text}'`)
-  const bytesOf = (part: ReturnType<Piece>): Uint8Array =>
-    ArrayBuffer.isView(part) ? part : Buffer.from(String(part ?? ''))
-  return {
-    showsKeys: tokens.some((token) => token === '%k' || token === '%K'),
-    render: (record) => Buffer.concat(pieces.map((piece) => bytesOf(piece(record)))),
+  return { showsKeys: tokens.some((token) => token === '%k' || token === '%K'), pieces }
+}
+
+/** Returns the template that prints each value on a line, after its key if there is a separator. */
+export function lineTemplate(keySeparator: string | undefined): Template {
+  const line = [valueOf, constant(Buffer.from('\n'))]
+  if (keySeparator === undefined) return { showsKeys: false, pieces: line }
+  return { showsKeys: true, pieces: [keyOf, constant(Buffer.from(keySeparator)), ...line] }
+}
+
+export function writeRecord(
+  out: Writer,
+  { pieces }: Template,
+  record: ShownRecord,
+  topic: string,
+): void {
+  for (const piece of pieces) {
+    const part = piece(record, topic)
+    if (part !== null) out.raw(part)
   }
+}
+
+function constant(bytes: Uint8Array): Piece {
+  return () => bytes
 }
 
 function reject(problem: string): never {

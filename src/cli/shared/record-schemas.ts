@@ -90,7 +90,7 @@ interface RecordFilter {
 
 export interface RecordReader {
   /**
-   * Decodes the records, and returns the first `max` that pass the filter. Rejects with
+   * Adds `decoded` to the records, and returns the first `max` that pass the filter. Rejects with
    * StartFailure if a registry request fails.
    */
   read(topic: string, records: readonly ConsumedRecord[], max: number): Promise<ShownRecord[]>
@@ -164,7 +164,7 @@ export async function recordReader(
           key: showsKeys || filter?.readsKey ? await decode(topic, record, 'key') : undefined,
           value: await decode(topic, record, 'value'),
         }
-        const whole = { ...record, decoded }
+        const whole = Object.assign(record, { decoded })
         if (filter?.matches(whole) ?? true) shown.push(whole)
       }
       return shown
@@ -195,10 +195,11 @@ function plainReader(context: CommandContext, filter: RecordFilter | undefined):
         )
         mayHint = false
       }
+      if (filter === undefined) return Promise.resolve(records.slice(0, max))
       const shown: ShownRecord[] = []
       for (const record of records) {
         if (shown.length >= max) break
-        if (filter?.matches(record) ?? true) shown.push(record)
+        if (filter.matches(record)) shown.push(record)
       }
       return Promise.resolve(shown)
     },
