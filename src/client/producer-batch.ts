@@ -20,6 +20,8 @@ export interface DeliveryCallback {
   (error: Error | null, offset?: number, partition?: number, rejectedTag?: number): void
   /** If present, one call of this replaces the calls for consecutive accepted records. */
   readonly accepted?: (count: number, lastOffset: number, partition: number) => void
+  /** If present, this replaces the call for a record that has failed. */
+  readonly failed?: (error: Error, record: ProducerRecord) => void
   /** Called before a retry. `isQueued` means that the failed attempt had only earlier records. */
   readonly retrying?: ((error: Error, isQueued: boolean) => void) | undefined
 }
@@ -77,7 +79,7 @@ export class ProducerBatch {
   append(record: BinaryRecord & Routing, delivered: DeliveryCallback): void {
     const { partition = null, keySuffixBytes = 0, mayCreate, tag } = record
     this.builder.append(record)
-    const last = this.runs.at(-1)
+    const last = this.runs.length === 0 ? undefined : this.runs[this.runs.length - 1]
     const isSame =
       last?.delivered === delivered &&
       last.partition === partition &&
@@ -136,28 +138,44 @@ export class ProducerBatch {
   }
 
   /** Returns the records at these indexes, and a new batch with all others. */
-  without(indexes: ReadonlySet<number>): { removed: QueuedRecord[]; rest: ProducerBatch } {
-    const removed: QueuedRecord[] = []
+  without(indexes: Pick<ReadonlySet<number>, 'has'>): {
+    removed: Map<number, QueuedRecord>
+    rest: ProducerBatch
+  } {
+    const removed = new Map<number, QueuedRecord>()
     const rest = new ProducerBatch(this.partitioningEpoch)
     for (const queued of this.records()) {
-      if (indexes.has(removed.length + rest.count)) removed.push(queued)
+      const index = removed.size + rest.count
+      if (indexes.has(index)) removed.set(index, queued)
       else rest.append(queued.record, queued.delivered)
     }
     return { removed, rest }
   }
 
-  /** Calls the callback of each record. `baseOffset` is -1 if it is unknown. */
-  complete(error: Error | null, baseOffset: number, partition: number): void {
+  /** Reports that Kafka has accepted the records. `baseOffset` is -1 if it is unknown. */
+  complete(baseOffset: number, partition: number): void {
     let offset = baseOffset
     for (const { delivered, count } of this.runs) {
-      if (error === null && delivered.accepted !== undefined) {
+      if (delivered.accepted !== undefined) {
         offset += count
         delivered.accepted(count, baseOffset < 0 ? -1 : offset - 1, partition)
         continue
       }
-      for (let i = 0; i < count; i++) delivered(error, baseOffset < 0 ? -1 : offset++, partition)
+      for (let i = 0; i < count; i++) delivered(null, baseOffset < 0 ? -1 : offset++, partition)
     }
   }
+}
+
+/** Reports that a record has failed. `partition` is that of its batch, if it has been sent. */
+export function fail(
+  { record, delivered }: QueuedRecord,
+  error: Error,
+  partition?: number,
+  rejectedTag?: number,
+): void {
+  if (delivered.failed !== undefined) delivered.failed(error, record)
+  else if (partition === undefined) delivered(error)
+  else delivered(error, -1, partition, rejectedTag)
 }
 
 /** Stores the tag of a run's next record. */
@@ -183,8 +201,9 @@ export function appendTo(
   record: BinaryRecord & Routing,
   delivered: DeliveryCallback,
   { partitioningEpoch, batchBytes } = DEFAULT_BATCHING,
+  expectedBytes = 0,
 ): void {
-  const last = queue.at(-1)
+  const last = queue.length === 0 ? undefined : queue[queue.length - 1]
   if (
     last?.partitioningEpoch === partitioningEpoch &&
     last.builder.size + maxSizeOf(record) <= batchBytes
@@ -192,10 +211,8 @@ export function appendTo(
     return last.append(record, delivered)
   }
   // A batch that follows a full one is likely to be filled too.
-  const batch = new ProducerBatch(
-    partitioningEpoch,
-    last === undefined ? INITIAL_BYTES : Math.min(INITIAL_BYTES + batchBytes, BATCH_BYTES),
-  )
+  const capacity = INITIAL_BYTES + (last === undefined ? expectedBytes : batchBytes)
+  const batch = new ProducerBatch(partitioningEpoch, Math.min(capacity, BATCH_BYTES))
   batch.append(record, delivered)
   queue.push(batch)
 }

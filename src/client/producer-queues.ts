@@ -75,6 +75,8 @@ export interface PartitionQueue {
    * caused, it is set to half the record count of the failed batch.
    */
   most: number
+  /** The uncompressed size of the last batch, which predicts that of the next. */
+  lastBatchBytes: number
   readonly backoff: Backoff
   /** With acks=0, the connection that carried the last batch. */
   link: Link | null
@@ -124,6 +126,7 @@ export function queueOf(topic: TopicState, partition: number, clock: Clock): Par
       sequence: 0,
       backoff,
       most: Infinity,
+      lastBatchBytes: 0,
     }
     topic.partitionQueues.set(partition, partitionQueue)
   }
@@ -166,6 +169,7 @@ export function nextBatch(
     partitionQueue.sequence = 0
   }
   const records = takeFirst(partitionQueue)
+  partitionQueue.lastBatchBytes = records.builder.size
   const { producerId, producerEpoch } = identity
   const baseSequence = identity === NO_PRODUCER_ID ? -1 : partitionQueue.sequence
   const codec = COMPRESSION_TYPES.indexOf(compression)

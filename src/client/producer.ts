@@ -32,7 +32,7 @@ import {
 } from './errors.ts'
 import type { Link } from './link.ts'
 import { partitionFor } from './partitioner.ts'
-import { appendTo, BATCH_BYTES } from './producer-batch.ts'
+import { appendTo, BATCH_BYTES, fail } from './producer-batch.ts'
 import type {
   DeliveryCallback,
   ProducerBatch,
@@ -200,12 +200,12 @@ export class Producer {
    * long as the partition count does not change. Fails with BUFFER_FULL at `maxPendingBytes`.
    */
   send(topic: string, record: ProducerRecord, delivered: DeliveryCallback): void {
-    if (this.#isClosed) return delivered(this.#closedError())
-    if (this.#isFull()) return delivered(this.#fullError(topic))
+    if (this.#isClosed) return fail({ record, delivered }, this.#closedError())
+    if (this.#isFull()) return fail({ record, delivered }, this.#fullError(topic))
     const { maxRecordBytes: max } = this.#options
     if (max !== undefined && RECORD_BATCH_OVERHEAD + maxSizeOf(record) > max) {
       const what = `A record for ${topic} is larger than max.request.size (${max} bytes)`
-      return delivered(new ClientError('BAD_BATCH', what))
+      return fail({ record, delivered }, new ClientError('BAD_BATCH', what))
     }
     const bytes = memoryOf(record)
     this.#pendingBytes += bytes
@@ -285,13 +285,16 @@ export class Producer {
     delivered: DeliveryCallback,
   ): void {
     // The callback of a preceding record may have closed the producer.
-    if (this.#isClosed) return delivered(this.#closedError())
+    if (this.#isClosed) return fail({ record, delivered }, this.#closedError())
     if ((record.partition ?? 0) >= found.partitions.length) {
-      return delivered(noPartitionError(topic.name, record.partition!))
+      return fail({ record, delivered }, noPartitionError(topic.name, record.partition!))
     }
     const partitionQueue = queueOf(topic, partitionFor(record, found, topic), this.#client.clock)
-    appendTo(partitionQueue.queue, record, delivered, topic)
-    if (partitionQueue.batch === null) this.#markReady(partitionQueue)
+    const { queue } = partitionQueue
+    const { length } = queue
+    appendTo(queue, record, delivered, topic, partitionQueue.lastBatchBytes)
+    // The first record of a batch has scheduled the sending, unless a retry or a response will.
+    if (queue.length > length && partitionQueue.batch === null) this.#markReady(partitionQueue)
   }
 
   #enqueueAll(topic: TopicState, found: TopicMetadata, buffer: RecordBuffer): void {
@@ -553,8 +556,9 @@ export class Producer {
       return
     }
     const what = `Failed to produce to ${partitionQueue.topic.name}-${partitionQueue.partition}`
-    const reason = recordErrors[0]?.batchIndexErrorMessage ?? errorMessage
-    const error = new KafkaError(errorCode, reason ? `${what} (${reason})` : what)
+    const errorOf = (reason: string | null | undefined): KafkaError =>
+      new KafkaError(errorCode, reason ? `${what} (${reason})` : what)
+    const error = errorOf(recordErrors[0]?.batchIndexErrorMessage ?? errorMessage)
     // A transaction cannot change its producer id, so it must be aborted after such an error.
     if (PRODUCER_STATE_ERRORS.includes(errorCode) && this.#transactions === undefined) {
       this.#resetProducerId(partitionQueue)
@@ -578,23 +582,25 @@ export class Producer {
       const why = `${error.message}, after an attempt with an unknown outcome`
       return this.#finish(partitionQueue, new KafkaError(errors.TRANSACTION_ABORTABLE, why))
     }
-    const named = records.count === 1 ? [0] : recordErrors.map(({ batchIndex }) => batchIndex)
-    this.#isolateBadRecords(
-      partitionQueue,
-      error,
-      named.filter((i) => i >= 0 && i < records.count),
-    )
+    const named = new Map<number, Error>(records.count === 1 ? [[0, error]] : [])
+    for (const { batchIndex: i, batchIndexErrorMessage: reason } of recordErrors)
+      if (i >= 0 && i < records.count) named.set(i, errorOf(reason ?? errorMessage))
+    this.#isolateBadRecords(partitionQueue, error, named)
   }
 
-  /** Fails the `named` records of a rejected batch, or halves the batch to find them. */
-  #isolateBadRecords(partitionQueue: PartitionQueue, error: Error, named: readonly number[]): void {
+  /** Fails the `named` records of a rejected batch, by index, or halves the batch to find them. */
+  #isolateBadRecords(
+    partitionQueue: PartitionQueue,
+    error: Error,
+    named: ReadonlyMap<number, Error>,
+  ): void {
     const { records } = partitionQueue.batch!
-    if (records.isTagged && named.length > 0) {
-      const { removed, rest } = records.without(new Set(named))
+    if (records.isTagged && named.size > 0) {
+      const { removed, rest } = records.without(named)
       if (rest.count > 0) partitionQueue.queue.unshift(rest)
       this.#endBatch(partitionQueue, error)
-      for (const { record, delivered } of removed)
-        delivered(error, -1, partitionQueue.partition, record.tag)
+      for (const [index, queued] of removed)
+        fail(queued, named.get(index)!, partitionQueue.partition, queued.record.tag)
     } else if (records.count > 1) {
       partitionQueue.most = Math.ceil(records.count / 2)
       requeueBatch(partitionQueue)
@@ -615,7 +621,9 @@ export class Producer {
   #finish(partitionQueue: PartitionQueue, error: Error | null, baseOffset = -1): void {
     const { records } = partitionQueue.batch!
     this.#endBatch(partitionQueue, error)
-    records.complete(error, baseOffset, partitionQueue.partition)
+    const { partition } = partitionQueue
+    if (error === null) records.complete(baseOffset, partition)
+    else for (const queued of records.records()) fail(queued, error, partition)
   }
 
   #endBatch(partitionQueue: PartitionQueue, error: Error | null): void {
@@ -726,7 +734,7 @@ export class Producer {
       this.#failingQueues.delete(partitionQueue)
     }
     this.#hasShrunk = true
-    for (const { delivered } of recordsOf(lost)) delivered(error)
+    for (const queued of recordsOf(lost)) fail(queued, error)
   }
 
   #reportError(error: Error): void {

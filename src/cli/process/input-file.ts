@@ -1,7 +1,8 @@
 // Lets a command read standard input several times if it was redirected from a file.
 import { createReadStream, fstatSync, readSync } from 'node:fs'
 
-const CHUNK_BYTES = 64 * 1024
+/** `samsa produce` needs a round trip for each chunk. */
+const CHUNK_BYTES = 256 * 1024
 
 /** The position in the file at which the input starts. */
 let start: number | undefined
@@ -9,7 +10,7 @@ let start: number | undefined
 export function standardInput(): AsyncIterable<Uint8Array> {
   if (!fstatSync(0).isFile()) return process.stdin
   start ??= currentPosition()
-  return createReadStream('', { fd: 0, start, autoClose: false })
+  return createReadStream('', { fd: 0, start, autoClose: false, highWaterMark: CHUNK_BYTES })
 }
 
 /** Returns undefined unless standard input is a regular file. */

@@ -14,14 +14,20 @@ export async function* resolvedBatches(
 ): AsyncGenerator<Iterable<InputRecord>> {
   const iterator = batch[Symbol.iterator]()
   const deferred: { line: number; record: DeferredRecord }[] = []
-  function* untilDeferred(first: readonly InputRecord[]): Generator<InputRecord> {
-    yield* first
-    for (let next = iterator.next(); next.done !== true; next = iterator.next()) {
-      const { line, record } = next.value
-      if (typeof record === 'function') return void deferred.push({ line, record })
-      yield { line, record }
-    }
-  }
+  // A generator would cost as much as encoding a short record.
+  const untilDeferred = (first: InputRecord[]): IterableIterator<InputRecord> => ({
+    [Symbol.iterator]() {
+      return this
+    },
+    next() {
+      if (first.length > 0) return { value: first.pop()!, done: false }
+      const next = iterator.next()
+      if (next.done === true || typeof next.value.record !== 'function')
+        return next as IteratorResult<InputRecord>
+      deferred.push({ line: next.value.line, record: next.value.record })
+      return { value: undefined, done: true }
+    },
+  })
   yield untilDeferred([])
   for (let next = deferred.pop(); next !== undefined; next = deferred.pop())
     yield untilDeferred([{ line: next.line, record: await next.record() }])

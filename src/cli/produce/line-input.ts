@@ -1,6 +1,6 @@
 // Reads the input of `samsa produce` without --format: one record per line.
-import type { Clock } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
+import { asBuffer } from '../../../protocol/records/binary.ts'
 import { separatorIn } from '../../addons/record-files/form.ts'
 import { MAX_UNCHECKED_VALUES } from '../../addons/record-files/values.ts'
 import type { ProducerRecord } from '../../client/index.ts'
@@ -16,6 +16,8 @@ import type { InputRecord } from './sender.ts'
 import { sizeAdvice } from './topic-limits.ts'
 
 const COMMA = 0x2c
+/** A chunk is split into lines piece by piece, so that few of them survive a garbage collection. */
+const PIECE_BYTES = 16 * 1024
 
 interface LineOptions {
   readonly json: boolean
@@ -32,13 +34,13 @@ export async function* lineRecords(
   }: { readonly encoders: Encoders; readonly lookUpSizeLimit: () => Promise<number> },
 ): AsyncGenerator<Iterable<InputRecord>> {
   const separator = written && separatorIn(written)
-  const textRecord = textRecordParser(separator, context.clock)
+  const textRecord = textRecordParser(separator)
   let line = 0
   let hasKey = false
-  const parse = (bytes: Uint8Array): ReadRecord['record'] => {
+  const parse = (bytes: Uint8Array, nowMs: number): ReadRecord['record'] => {
     if (json && bytes.length > MAX_UNCHECKED_VALUES) return () => longJsonRecord(bytes)
     if (json) return jsonRecord(bytes, encoders, context.clock)
-    const record = textRecord(bytes)
+    const record = textRecord(bytes, nowMs)
     hasKey ||= record.key !== null
     const writers = encoders.forLine(record.value)
     return writers ? encodedLine(record, writers, separator) : record
@@ -51,18 +53,23 @@ export async function* lineRecords(
     const record = jsonRecord(bytes, encoders, context.clock)
     return typeof record === 'function' ? record() : record
   }
-  function* numbered(taken: readonly Uint8Array[]): Generator<ReadRecord> {
-    for (const bytes of taken) yield { line: ++line, record: parse(bytes) }
-  }
   const lines = new Lines()
   const check = new LineCheck(json)
+  function* recordsIn(chunk: Uint8Array, isLast: boolean): Generator<ReadRecord> {
+    const nowMs = context.clock.now()
+    for (let at = 0; at === 0 || at < chunk.length; at += PIECE_BYTES) {
+      const piece = isLast ? lines.end() : lines.take(chunk.subarray(at, at + PIECE_BYTES))
+      const taken = check.take(piece, isLast)
+      for (let i = 0; i < taken.length; i++) yield { line: ++line, record: parse(taken[i]!, nowMs) }
+    }
+  }
   let isFirst = true
   for await (const chunk of utf8Input(context.input())) {
     if (isFirst) checkFirstBytes(chunk)
     isFirst = false
-    yield* resolvedBatches(numbered(check.take(lines.take(chunk), false)))
+    yield* resolvedBatches(recordsIn(chunk, false))
   }
-  yield* resolvedBatches(numbered(check.take(lines.end(), true)))
+  yield* resolvedBatches(recordsIn(new Uint8Array(), true))
   if (separator && line > 0 && !hasKey) context.error(missingSeparatorWarning(written))
 }
 
@@ -74,15 +81,10 @@ function commasIn(bytes: Uint8Array): number {
 
 function textRecordParser(
   keySeparator: string | undefined,
-  clock: Clock,
-): (line: Uint8Array) => ProducerRecord {
+): (line: Uint8Array, timestamp: number) => ProducerRecord {
   const separator = Buffer.from(keySeparator ?? '')
-  return (line) => {
-    const timestamp = clock.now()
-    const at =
-      separator.length === 0
-        ? -1
-        : Buffer.from(line.buffer, line.byteOffset, line.length).indexOf(separator)
+  return (line, timestamp) => {
+    const at = separator.length === 0 ? -1 : asBuffer(line).indexOf(separator)
     if (at < 0) return { timestamp, key: null, value: line }
     return { timestamp, key: line.subarray(0, at), value: line.subarray(at + separator.length) }
   }

@@ -7,6 +7,7 @@ import { listOfNames } from '../../addons/record-files/entry.ts'
 import { timestampWarning } from '../../addons/record-files/fields.ts'
 import {
   type Client,
+  type DeliveryCallback,
   hasCode,
   isRecordError,
   KafkaError,
@@ -42,13 +43,7 @@ const MAX_REPORTED_LINES = 10
 const PROGRESS_INTERVAL_MS = 5000
 /** A wait without any result or error is reported after this time. */
 const SILENCE_MS = 5000
-
-/** The fields that the advice for a rejected record needs. */
-type KeptFields = Pick<ProducerRecord, 'partition' | 'value'>
-
-const NO_FIELDS: KeptFields = { value: null }
-/** A shorter value is not worth splitting, and keeping it would slow the garbage collector down. */
-const MIN_KEPT_BYTES = 512
+const NO_HEADERS: readonly never[] = []
 
 interface SenderOptions extends Omit<ProducerOptions, 'client' | 'onRetriableError'> {
   /**
@@ -114,10 +109,21 @@ export class Sender {
     let wake: (() => void) | undefined
     const settled = (): Promise<void> | undefined =>
       pending === 0 ? undefined : this.#warnIfStalled(new Promise((resolve) => (wake = resolve)))
-    const deliveredOf = (line: number, kept: KeptFields) => (error: Error | null) => {
-      this.#onResult(line, kept, error)
-      if (--pending === 0) wake?.()
+    // A record's tag is its distance from the first line, because a tag has only 32 bits.
+    let firstLine: number | undefined
+    const settle = (count: number): void => {
+      if ((pending -= count) === 0) wake?.()
     }
+    const delivered: DeliveryCallback = Object.assign(() => undefined, {
+      accepted: (count: number) => {
+        this.#sent += count
+        settle(count)
+      },
+      failed: (error: Error, record: ProducerRecord) => {
+        this.#onFailure(firstLine! + record.tag!, record, error)
+        settle(1)
+      },
+    })
     try {
       for (const { line, record: read } of records) {
         if (read === undefined) continue
@@ -129,11 +135,13 @@ export class Sender {
           await settled()
           if (this.#failure !== undefined) break
         }
-        const record = applyOptions(read)
-        this.#warnOfTimestamp(line, record)
-        this.#hasUnplacedRecord ||= (record.key ?? record.partition ?? null) === null
+        const { timestamp, key, value, headers = NO_HEADERS, partition = null } = applyOptions(read)
+        this.#warnOfTimestamp(line, timestamp)
+        this.#hasUnplacedRecord ||= key === null && partition === null
         pending++
-        this.#producer.send(this.#topic, record, deliveredOf(line, keptFieldsOf(record)))
+        const tag = line - (firstLine ??= line)
+        const record = { timestamp, key, value, headers, partition, tag }
+        this.#producer.send(this.#topic, record, delivered)
       }
     } finally {
       await settled()
@@ -217,18 +225,14 @@ export class Sender {
     return `${this.#sent} ${this.#sent === 1 ? 'record' : 'records'} sent`
   }
 
-  #warnOfTimestamp(line: number, { timestamp }: ProducerRecord): void {
+  #warnOfTimestamp(line: number, timestamp: number): void {
     const warning = this.#hasWarnedOfTimestamp ? undefined : timestampWarning(timestamp)
     if (warning === undefined) return
     this.#hasWarnedOfTimestamp = true
     this.#context.error(`samsa: ${this.#unit} ${line}: ${warning}\n`)
   }
 
-  #onResult(line: number, record: KeptFields, error: Error | null): void {
-    if (error === null) {
-      this.#sent++
-      return
-    }
+  #onFailure(line: number, record: ProducerRecord, error: Error): void {
     const advice = this.#adviceFor(record, error)
     if (advice !== undefined) return this.#reject(line, error, advice)
     this.#failure ??= error
@@ -236,11 +240,11 @@ export class Sender {
   }
 
   /** Returns the text to append to the error, or undefined if the error affects all lines. */
-  #adviceFor({ partition, value }: KeptFields, error: Error): string | undefined {
+  #adviceFor({ partition, value }: ProducerRecord, error: Error): string | undefined {
     if (hasCode(error, errors.MESSAGE_TOO_LARGE)) return `. ${sizeAdvice(value)}`
+    // All rejected records of a batch have one error code, and each has its own message.
+    if (isRecordError(error) && /\(.*compacted/i.test(error.message)) return `. ${KEY_ADVICE}`
     if (hasCode(error, errors.INVALID_TIMESTAMP)) return `. ${TIMESTAMP_ADVICE}`
-    if (hasCode(error, errors.INVALID_RECORD) && /compacted/i.test(error.message))
-      return `. ${KEY_ADVICE}`
     if (isRecordError(error)) return ''
     if (!this.#hasOwnPartitions || !hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION))
       return undefined
@@ -293,8 +297,4 @@ export class Sender {
     this.#failure ??= error
     this.#producer.close()
   }
-}
-
-function keptFieldsOf(record: ProducerRecord): KeptFields {
-  return record.partition || (record.value?.length ?? 0) >= MIN_KEPT_BYTES ? record : NO_FIELDS
 }

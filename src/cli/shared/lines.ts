@@ -1,6 +1,7 @@
-// Splits chunks of bytes into lines that end with \n or \r\n. Each returned line is a copy of its
-// bytes.
+// Splits chunks of bytes into lines that end with \n or \r\n. A line within one chunk is a view of
+// it, so the caller must not reuse the chunk.
 import { StartFailure } from '../../../base/start-failure.ts'
+import { slicerOf } from '../../../protocol/records/decode.ts'
 
 /** A record of this size still fits into the default socket.request.max.bytes. */
 export const MAX_LINE_BYTES = 100_000_000
@@ -17,13 +18,14 @@ export class Lines {
   /** Returns the lines that `chunk` completes. Throws StartFailure if a line is too long. */
   take(chunk: Uint8Array): Uint8Array[] {
     const lines: Uint8Array[] = []
+    const slice = slicerOf(chunk)
     let from = 0
     for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, from)) {
-      lines.push(this.#complete(chunk.subarray(from, end)))
+      lines.push(this.#complete(slice(from, end - from)!))
       from = end + 1
     }
     this.#grow(chunk.length - from)
-    if (from < chunk.length) this.#partialLine.push(chunk.slice(from))
+    if (from < chunk.length) this.#partialLine.push(chunk.subarray(from))
     return lines
   }
 
@@ -45,8 +47,8 @@ export class Lines {
     this.#grow(last.length)
     this.#partialBytes = 0
     this.#count++
-    const line = Buffer.concat([...this.#partialLine, last])
-    this.#partialLine = []
-    return line.at(-1) === CARRIAGE_RETURN ? line.subarray(0, -1) : line
+    const partial = this.#partialLine
+    const line = partial.length === 0 ? last : Buffer.concat([...partial.splice(0), last])
+    return line[line.length - 1] === CARRIAGE_RETURN ? line.subarray(0, -1) : line
   }
 }
