@@ -17,6 +17,7 @@ import type { ConfigValue, Key, Kind } from './keys/key.ts'
 import { clientMetricsKey } from './client-metrics.ts'
 import { clientMetricsKeys } from './keys/client-metrics.ts'
 import { groupConfig } from './group.ts'
+import { remembered } from './remembered.ts'
 import { topicConfig } from './topic.ts'
 import { canonicalText, initialValue, parseLenient, printValue } from './value.ts'
 
@@ -55,10 +56,7 @@ export interface DescribedConfig {
 /**
  * Describes the topic keys in alphabetical order. Internal keys are included only if they are set.
  */
-export function describeTopicConfigs(
-  layers: ConfigLayers,
-  overrides: Overrides,
-): DescribedConfig[] {
+export const describeTopicConfigs = remembered((layers, overrides): readonly DescribedConfig[] => {
   const config = topicConfig(layers, overrides)
   return resourceKeys(topicKeys, overrides).map((name) => {
     const key = topicKey(name)
@@ -66,7 +64,7 @@ export function describeTopicConfigs(
     const inherited = key?.from ? brokerSynonyms(layers, key.from[0]!.name) : []
     return resourceEntry({ name, key, value, overrides, inherited, source: CONFIG_SOURCE.topic })
   })
-}
+})
 
 /**
  * Describes the group keys in alphabetical order. Internal keys are included only if they are set.

@@ -12,6 +12,7 @@ import {
 } from './keys/index.ts'
 import type { ConfigValue, Key } from './keys/key.ts'
 import { closestMatch } from '../../base/nearest.ts'
+import { remembered } from './remembered.ts'
 import { initialValue, parseLenient, parseValue } from './value.ts'
 
 /**
@@ -22,9 +23,9 @@ export type TopicConfig = { readonly [Name in TopicKeyName]: TopicValue<Name> }
 /**
  * Returns a topic's effective configuration. `overrides` are the values set on the topic itself.
  */
-export function topicConfig(layers: ConfigLayers, overrides: Overrides): TopicConfig {
-  return effectiveConfig(layers, overrides, topicKeys) as TopicConfig
-}
+export const topicConfig = remembered(
+  (layers, overrides) => effectiveConfig(layers, overrides, topicKeys) as TopicConfig,
+)
 
 /** Validates one topic setting. Returns an error message, or undefined if it is valid. */
 export function validateTopicConfig(name: string, value: string): string | undefined {

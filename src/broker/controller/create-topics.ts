@@ -371,7 +371,7 @@ function successResult(
     topicConfigErrorCode: visible ? 0 : errors.TOPIC_AUTHORIZATION_FAILED,
     numPartitions: visible ? assignment.length : -1,
     replicationFactor: visible ? assignment[0]!.length : -1,
-    configs: configs.map((each) => ({ ...each, value: each.isSensitive ? null : each.value })),
+    configs: configs.map((each) => (each.isSensitive ? { ...each, value: null } : each)),
   }
 }
 

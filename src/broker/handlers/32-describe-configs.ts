@@ -58,14 +58,15 @@ export const describeConfigs = handle(
 function describe(context: Context, request: Request, resource: Resource): Result {
   const found = describeResource(context, resource)
   const { resourceType, resourceName, configurationKeys: keys } = resource
-  if (!Array.isArray(found)) return { ...found, resourceType, resourceName, configs: [] }
+  if ('errorCode' in found) return { ...found, resourceType, resourceName, configs: [] }
   // An empty list of keys means all of them, as null does.
   const isAll = keys === null || keys.length === 0
   const wanted = isAll ? found : found.filter(({ name }) => keys.includes(name))
   // For a logger, Apache Kafka returns an empty documentation string even if none was requested.
   const includeDocumentation =
     request.includeDocumentation || resourceType === RESOURCE_BROKER_LOGGER
-  const configs = wanted.map((config) => entry(config, { ...request, includeDocumentation }))
+  const details = { ...request, includeDocumentation }
+  const configs = wanted.map((config) => entry(config, details))
   return { errorCode: errors.NONE, errorMessage: '', resourceType, resourceName, configs }
 }
 
@@ -97,7 +98,7 @@ interface ResourceError {
 function describeResource(
   context: Context,
   { resourceType, resourceName }: Resource,
-): Described[] | ResourceError {
+): readonly Described[] | ResourceError {
   const { node } = context
   const image = node.metadata.image()
   const layers = node.configLayers()
