@@ -325,7 +325,8 @@ export function increasePartitions(
 /**
  * Sends a request that the controller must handle. In KRaft mode any broker forwards it. In
  * ZooKeeper mode the broker returns NOT_CONTROLLER, and the request is resent to the controller.
- * Topics that exceed controller_mutation_rate are resent too, for up to the request timeout.
+ * Topics that exceed controller_mutation_rate are resent too, until none has succeeded for the
+ * request timeout.
  */
 async function sendToController<
   Topic extends { readonly name: string },
@@ -335,7 +336,8 @@ async function sendToController<
   topics: readonly Topic[],
   send: (to: 'any' | 'controller', topics: readonly Topic[]) => Promise<readonly Result[]>,
 ): Promise<readonly Result[]> {
-  const backoff = new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
+  const newBackoff = () => new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
+  let backoff = newBackoff()
   const results = new Map<string, Result>()
   const failedWith = (...codes: number[]): Topic[] =>
     topics.filter(({ name }) => codes.includes(results.get(name)?.errorCode ?? errors.NONE))
@@ -345,7 +347,9 @@ async function sendToController<
     if (to === 'controller') await client.metadata([])
     for (const result of await send(to, left)) results.set(result.name, result)
     if (failedWith(errors.NOT_CONTROLLER).length > 0) to = 'controller'
-    left = failedWith(errors.NOT_CONTROLLER, errors.THROTTLING_QUOTA_EXCEEDED)
+    const rejected = failedWith(errors.NOT_CONTROLLER, errors.THROTTLING_QUOTA_EXCEEDED)
+    if (rejected.length < left.length) backoff = newBackoff()
+    left = rejected
   } while (left.length > 0 && (await backoff.wait()))
   for (const { name } of topics) client.invalidateTopic(name)
   return [...results.values()]

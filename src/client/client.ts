@@ -385,8 +385,7 @@ export class Client {
    * Rejects with KafkaError, PeerError or ClientError.
    */
   async topic(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
-    const known = this.#cache.topics.get(name)
-    if (known !== undefined && this.clock.monotonic() < known.expiresAt) return known.found
+    if (this.hasCurrentTopic(name)) return this.cachedTopic(name)!
     const attempt = async (): Promise<TopicMetadata> => {
       const response = await this.metadata([name], allowAutoTopicCreation)
       const found = response.topics.find((topic) => topic.name === name)
@@ -406,6 +405,11 @@ export class Client {
 
   get target(): CommandTarget {
     return this.#options.target ?? { bootstrap: this.#options.bootstrap }
+  }
+
+  /** Whether `topic` would return cached metadata. */
+  hasCurrentTopic(name: string): boolean {
+    return this.clock.monotonic() < (this.#cache.topics.get(name)?.expiresAt ?? -Infinity)
   }
 
   /** Returns the cached metadata of a topic without sending a request. */

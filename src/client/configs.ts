@@ -102,14 +102,27 @@ export async function alterConfigs(
   changes: readonly ConfigChange[],
   validateOnly = false,
 ): Promise<AdminResult> {
-  const configs = changes.map(({ name, value, isDeleted = value === null }) => {
-    return { name, value, configOperation: CONFIG_OPERATION[isDeleted ? 'delete' : 'set'] }
+  const resources = [{ name: resourceName, changes }]
+  return (await alterResources(client, resourceType, resources, validateOnly))[0]!
+}
+
+/** Like `alterConfigs`, for several resources of one type, but at most one broker. */
+export async function alterResources(
+  client: Client,
+  resourceType: number,
+  wanted: readonly { readonly name: string; readonly changes: readonly ConfigChange[] }[],
+  validateOnly = false,
+): Promise<ResponseOf<typeof IncrementalAlterConfigs>['responses']> {
+  const resources = wanted.map(({ name: resourceName, changes }) => {
+    const configs = changes.map(({ name, value, isDeleted = value === null }) => {
+      return { name, value, configOperation: CONFIG_OPERATION[isDeleted ? 'delete' : 'set'] }
+    })
+    return { resourceType, resourceName, configs }
   })
-  const draft = { resources: [{ resourceType, resourceName, configs }], validateOnly }
   // Any broker forwards the change, but among controllers only the active one accepts it.
   const isDirect = await client.isControllerBootstrap()
-  const to = isDirect ? 'controller' : nodeOf(resourceType, resourceName)
-  return (await client.send(IncrementalAlterConfigs, draft, { to })).responses[0]!
+  const to = isDirect ? 'controller' : nodeOf(resourceType, wanted[0]!.name)
+  return (await client.send(IncrementalAlterConfigs, { resources, validateOnly }, { to })).responses
 }
 
 export function alterTopicConfigs(

@@ -2,22 +2,16 @@
 // It reads uncommitted records too, unless the `committed` option is set.
 import { pushAll } from '../../base/arrays.ts'
 import { isMap } from '../../base/built-in-types.ts'
-import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
-import {
-  isRetriableError,
-  KafkaError,
-  noPartitionError,
-  readError,
-  recreatedError,
-} from './errors.ts'
+import { isRetriableError, KafkaError, noPartitionError, recreatedError } from './errors.ts'
 import { Fetcher, type FetcherOptions } from './fetcher.ts'
-import { byLeader, sendToLeaders } from './leaders.ts'
+import { byLeader } from './leaders.ts'
 import { Notifier } from './notifier.ts'
 import type { ConsumedRecord } from './record-view.ts'
 import { EARLIEST, LAST_STABLE, LATEST, type StartingPoint } from './topic-offsets.ts'
+import { offsetsFromLeaders, type OffsetsQuery, sendListOffsets } from './topic-offsets.ts'
 import type { TopicStatus } from './topic-tracker.ts'
 
 export { type ConsumedRecord, EARLIEST, LAST_STABLE, LATEST, type StartingPoint }
@@ -77,29 +71,14 @@ const METADATA_MAX_AGE_MS = 60_000
  * LAST_STABLE. The result is -1 if no record is at or after the timestamp. Retries during leader
  * changes. Rejects with KafkaError, PeerError or ClientError.
  */
-export async function listOffsets(
+export function listOffsets(
   client: Client,
   topic: string,
   partitions: readonly number[],
   place: number | typeof LAST_STABLE,
 ): Promise<Map<number, number>> {
-  const timestamp = place === LAST_STABLE ? LATEST : place
-  const offsets = new Map<number, number>()
-  await sendToLeaders(client, topic, partitions, async (leader, group) => {
-    const requested = group.map((partitionIndex) => ({ partitionIndex, timestamp }))
-    const draft = {
-      replicaId: -1,
-      isolationLevel: place === LAST_STABLE ? 1 : 0,
-      topics: [{ name: topic, partitions: requested }],
-      timeoutMs: client.requestTimeoutMs,
-    }
-    const response = await client.send(ListOffsets, draft, { to: leader })
-    for (const { partitionIndex, errorCode, offset } of response.topics[0]?.partitions ?? []) {
-      if (errorCode === errors.NONE) offsets.set(partitionIndex, offset)
-      else throw readError(errorCode, `Failed to list offsets of ${topic}-${partitionIndex}`)
-    }
-  })
-  return offsets
+  const send = async (query: OffsetsQuery) => (await sendListOffsets(client, [query]))[0]
+  return offsetsFromLeaders(client, { name: topic, partitions, place }, send)
 }
 
 /**

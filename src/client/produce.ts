@@ -1,14 +1,10 @@
 // Produces a list of records and waits for the result.
-import { Produce } from '../../protocol/api/00-produce.ts'
-import { errors } from '../../protocol/errors.ts'
 import type { NewRecord } from '../../protocol/records/index.ts'
 import { PeerError } from '../net/peer.ts'
 import type { Client } from './client.ts'
-import { KafkaError, noPartitionError } from './errors.ts'
-import { sendToLeaders } from './leaders.ts'
+import { noPartitionError } from './errors.ts'
 import { type Partitioner, partitionOfKey } from './partitioner.ts'
 import { Producer, type ProducerOptions, type ProducerRecord } from './producer.ts'
-import type { TopicPartition } from './topic-partition.ts'
 
 export interface OutgoingRecord extends Omit<NewRecord, 'timestamp' | 'offsetDelta'> {
   /** The timestamp in milliseconds since the epoch. Default: the current time. */
@@ -91,25 +87,5 @@ export function deliver(
     }
     if (left === 0) resolve(results)
     for (const record of records) if (left > 0) producer.send(topic, record, delivered)
-  })
-}
-
-/** Appends a batch that has its own producer ID and sequence number, which make retries safe. */
-export async function produceBatch(
-  client: Client,
-  { topic: name, partition: index }: TopicPartition,
-  records: Uint8Array,
-): Promise<void> {
-  await client.topic(name, true)
-  await sendToLeaders(client, name, [index], async (to, _, { topicId }) => {
-    const topicData = [{ name, topicId, partitionData: [{ index, records }] }]
-    const draft = { acks: -1, timeoutMs: client.requestTimeoutMs, topicData }
-    const { responses } = await client.send(Produce, draft, { to })
-    const { errorCode, errorMessage: why } = responses[0]!.partitionResponses[0]!
-    if (errorCode === errors.NONE) return
-    throw new KafkaError(
-      errorCode,
-      `Failed to produce to ${name}-${index}${why ? ` (${why})` : ''}`,
-    )
   })
 }

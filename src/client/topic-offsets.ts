@@ -1,9 +1,13 @@
 // Lists the offsets of many topics at once, with one request per broker.
+import { append, getOrCreate, groupBy } from '../../base/maps.ts'
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { EARLIEST, LATEST } from '../../protocol/codes.ts'
 import { errors } from '../../protocol/errors.ts'
+import type { ResponseOf } from '../../protocol/schema/message.ts'
 import type { Client } from './client.ts'
+import { readError } from './errors.ts'
 import type { GroupOffsets } from './group-offsets.ts'
+import { sendToLeaders } from './leaders.ts'
 
 export { EARLIEST, LATEST }
 /**
@@ -33,26 +37,18 @@ export async function topicOffsets(
   topics: readonly TopicLeaders[],
   place: number | typeof LAST_STABLE,
 ): Promise<GroupOffsets> {
-  const timestamp = place === LAST_STABLE ? LATEST : place
-  const requested = new Map<number, { name: string; partitions: RequestedOffsets[] }[]>()
+  const requests = new Map<number, OffsetsQuery[]>()
   for (const { name, partitions } of topics) {
-    for (const { partitionIndex, leaderId } of partitions) {
-      if (leaderId < 0) continue
-      let ofLeader = requested.get(leaderId)
-      if (ofLeader === undefined) requested.set(leaderId, (ofLeader = []))
-      if (ofLeader.at(-1)?.name !== name) ofLeader.push({ name: name!, partitions: [] })
-      ofLeader.at(-1)!.partitions.push({ partitionIndex, timestamp })
+    for (const [to, led] of groupBy(partitions, ({ leaderId }) => leaderId)) {
+      const indexes = led.map(({ partitionIndex }) => partitionIndex)
+      if (to >= 0) append(requests, to, { to, place, name: name!, partitions: indexes })
     }
   }
   const found: GroupOffsets = new Map()
-  const isolationLevel = place === LAST_STABLE ? 1 : 0
   await Promise.all(
-    Array.from(requested, async ([to, ofLeader]) => {
-      const draft = { replicaId: -1, isolationLevel, topics: ofLeader, timeoutMs: TIMEOUT_MS }
-      const response = await client.send(ListOffsets, draft, { to })
-      for (const { name, partitions } of response.topics) {
-        let offsets = found.get(name)
-        if (offsets === undefined) found.set(name, (offsets = new Map()))
+    Array.from(requests.values(), async (queries) => {
+      for (const { name, partitions } of await sendListOffsets(client, queries)) {
+        const offsets = getOrCreate(found, name, () => new Map<number, number>())
         for (const { partitionIndex, errorCode, offset } of partitions) {
           if (errorCode === errors.NONE) offsets.set(partitionIndex, offset)
         }
@@ -62,9 +58,45 @@ export async function topicOffsets(
   return found
 }
 
-interface RequestedOffsets {
-  readonly partitionIndex: number
-  readonly timestamp: number
+export interface OffsetsQuery {
+  /** The leader of the partitions. */
+  readonly to: number
+  readonly place: number | typeof LAST_STABLE
+  readonly name: string
+  readonly partitions: readonly number[]
 }
 
-const TIMEOUT_MS = 30_000
+type ListedOffsets = ResponseOf<typeof ListOffsets>['topics'][number]
+
+/** Calls `send` for each leader, and retries during leader changes. */
+export async function offsetsFromLeaders(
+  client: Client,
+  { name, partitions, place }: Omit<OffsetsQuery, 'to'>,
+  send: (query: OffsetsQuery) => Promise<ListedOffsets | undefined>,
+): Promise<Map<number, number>> {
+  const offsets = new Map<number, number>()
+  await sendToLeaders(client, name, partitions, async (to, group) => {
+    const listed = await send({ to, place, name, partitions: group })
+    for (const { partitionIndex, errorCode, offset } of listed?.partitions ?? []) {
+      if (errorCode === errors.NONE) offsets.set(partitionIndex, offset)
+      else throw readError(errorCode, `Failed to list offsets of ${name}-${partitionIndex}`)
+    }
+  })
+  return offsets
+}
+
+/** Sends one request. All queries must have the same `to` and `place`. */
+export async function sendListOffsets(
+  client: Client,
+  queries: readonly OffsetsQuery[],
+): Promise<readonly ListedOffsets[]> {
+  const { to, place } = queries[0]!
+  const timestamp = place === LAST_STABLE ? LATEST : place
+  const topics = queries.map(({ name, partitions }) => ({
+    name,
+    partitions: partitions.map((partitionIndex) => ({ partitionIndex, timestamp })),
+  }))
+  const isolationLevel = place === LAST_STABLE ? 1 : 0
+  const draft = { replicaId: -1, isolationLevel, topics, timeoutMs: client.requestTimeoutMs }
+  return (await client.send(ListOffsets, draft, { to })).topics
+}

@@ -2,6 +2,7 @@
 // under a quota.
 import { expect, test } from 'vitest'
 import { ZERO_UUID } from '../../base/uuid.ts'
+import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
 import { errors } from '../../protocol/errors.ts'
 import { buildMessageSet, Codecs } from '../../protocol/records/index.ts'
 import { silentLogger as log } from '../../base/logger.ts'
@@ -95,6 +96,22 @@ test('creates a topic when controller_mutation_rate allows it again', async () =
   const { client, during, pass } = await start()
   during(3000, 'CreateTopics', rejection('u', errors.THROTTLING_QUOTA_EXCEEDED))
   expect(await pass(createTopics(client, [{ name: 'u' }]))).toMatchObject([{ errorCode: 0 }])
+})
+
+test('creates topics for longer than the request timeout while the quota admits some', async () => {
+  const { broker, client, pass } = await start()
+  const entity = [{ entityType: 'client-id', entityName: null }]
+  const ops = [{ key: 'controller_mutation_rate', value: 1, remove: false }]
+  await pass(client.send(AlterClientQuotas, { entries: [{ entity, ops }], validateOnly: false }))
+  const topics = Array.from({ length: 60 }, (_, i) => ({ name: 'u' + String(i) }))
+  const startedAt = broker.clock.monotonic()
+  let codes: number[] = []
+  const creating = createTopics(client, topics).then((results) => {
+    codes = results.map(({ errorCode }) => errorCode)
+  })
+  while (codes.length === 0) await pass(Promise.race([creating, client.sleep(5000)]))
+  expect(codes).toEqual(topics.map(() => errors.NONE))
+  expect(broker.clock.monotonic() - startedAt).toBeGreaterThan(client.requestTimeoutMs)
 })
 
 test('a reload waits while the topic is marked for deletion', async () => {

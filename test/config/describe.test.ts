@@ -15,7 +15,7 @@ function layers(...set: string[]) {
   return staticLayers(loadConfig({ set: ['samsa.profile=kafka', ...set] }))
 }
 
-function pick(entries: DescribedConfig[], name: string): DescribedConfig {
+function pick(entries: readonly DescribedConfig[], name: string): DescribedConfig {
   return entries.find((entry) => entry.name === name)!
 }
 

@@ -4,14 +4,10 @@
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { LocalTopic, MirroredLog, MirrorTarget } from '../../broker/embedded/mirror-target.ts'
-import {
-  createTopics,
-  deleteTopics,
-  increasePartitions,
-  type AdminResult,
-} from '../../client/admin.ts'
+import { deleteTopics, increasePartitions, type AdminResult } from '../../client/admin.ts'
 import type { Client, ClusterMetadata, TopicMetadata } from '../../client/client.ts'
-import { alterTopicConfigs } from '../../client/configs.ts'
+import { finishAll, topicBatches } from '../../client/topic-batches.ts'
+import { TopicRequests } from '../../client/topic-requests.ts'
 import { TopicTracker } from '../../client/topic-tracker.ts'
 import type { MirrorState, TopicState } from './state.ts'
 import { type CopiedTopic, type CopyContext, PartitionCopy } from './partition-copy.ts'
@@ -58,10 +54,13 @@ export class MirroredTopics {
   readonly #options: TopicsOptions
   readonly #mirroredTopics = new Map<string, MirroredTopic>()
   readonly #tracker: TopicTracker
+  /** Sends requests to the local broker. */
+  readonly #requests: TopicRequests
   readonly #schemas = new MissingSchemas()
 
   constructor(options: TopicsOptions) {
     this.#tracker = new TopicTracker(options.clock)
+    this.#requests = new TopicRequests(options.local)
     this.#options = options
   }
 
@@ -109,10 +108,10 @@ export class MirroredTopics {
     for (const name of missing) this.awaited.add(name)
     for (const name of denied)
       this.leftOut.set(name, 'the source cluster returned TOPIC_AUTHORIZATION_FAILED')
-    for (const topic of selected) {
+    const followOne = async (topic: NamedTopic): Promise<void> => {
       const { name } = topic
       this.#tracker.forget(name)
-      if (topic === schemas && unreadable !== undefined && !selection.has(name)) continue
+      if (topic === schemas && unreadable !== undefined && !selection.has(name)) return
       const settings = described.get(name)
       const isDenied = settings?.errorCode === errors.TOPIC_AUTHORIZATION_FAILED
       if (isDenied && selection.has(name))
@@ -124,6 +123,8 @@ export class MirroredTopics {
       const known = this.#mirroredTopics.get(name)?.settings ?? (isDenied ? assumed : undefined)
       await this.#followOne(topic, copiedSettings(settings) ?? known)
     }
+    const sizeOf = ({ name, partitions }: NamedTopic) => ({ name, partitions: partitions.length })
+    for (const batch of topicBatches(selected, sizeOf)) await finishAll(batch.map(followOne))
     this.#schemas.cause = unreadable ?? this.leftOut.get(SCHEMAS_TOPIC)
     // Unless the user has selected the schemas, only the topics that need them are a failure.
     if (!selection.has(SCHEMAS_TOPIC)) this.leftOut.delete(SCHEMAS_TOPIC)
@@ -216,7 +217,7 @@ export class MirroredTopics {
     if (here !== undefined) check(await deleteTopics(local, [name]))
     const configs = Array.from(settings.values, ([key, value]) => ({ name: key, value }))
     const numPartitions = topic.partitions.length
-    check(await createTopics(local, [{ name, numPartitions, replicationFactor: 1, configs }]))
+    check([await this.#requests.create({ name, numPartitions, replicationFactor: 1, configs })])
     const localId = target.topic(name)?.id
     if (localId === undefined) throw new LocalTopicError('a local client has deleted it')
     const remembered = { sourceId, localId, epochs: [], aborted: [] }
@@ -305,7 +306,7 @@ export class MirroredTopics {
   }
 
   async #configure(followed: MirroredTopic, settings: CopiedSettings): Promise<void> {
-    const { target, local, warnOnce } = this.#options
+    const { target, warnOnce } = this.#options
     const { name: resourceName } = followed
     followed.settings = settings
     for (const key of settings.leftOut)
@@ -319,7 +320,7 @@ export class MirroredTopics {
       .filter((name) => present.get(name) !== settings.values.get(name))
       .map((name) => ({ name, value: settings.values.get(name) ?? null }))
     if (configs.length === 0) return
-    const failure = firstErrorMessage([await alterTopicConfigs(local, resourceName, configs)])
+    const failure = firstErrorMessage([await this.#requests.alterConfigs(resourceName, configs)])
     if (failure !== undefined)
       warnOnce(`Cannot update the configuration of topic ${resourceName}: ${failure}`)
   }

@@ -7,12 +7,15 @@ import type { Client } from '../../client/client.ts'
 import { hasCode } from '../../client/errors.ts'
 import { commitOffsetsAndMetadata, committedOffsets, NO_EPOCH } from '../../client/group-offsets.ts'
 import type { OffsetAndMetadata } from '../../client/group-offsets.ts'
+import type { TopicSize } from '../../client/topic-batches.ts'
+import { TopicRequests } from '../../client/topic-requests.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import { createAcls, createMissingUsers } from './access.ts'
 import { warnOfDifferences } from './differences.ts'
+import { forEachTopic } from './each-topic.ts'
 import { Markers } from './markers.ts'
-import { fitsPartitions, splitByPartition } from './partitioning.ts'
+import { fitsPartitions, maxSizeOf, splitByPartition } from './partitioning.ts'
 import { registerSchemas } from './registration.ts'
 import { withRetries } from './retry.ts'
 import type { Seed, SeedOffsets, SeedSchema, SeedTopic } from './seed.ts'
@@ -68,7 +71,6 @@ export async function applySeed(
   const created = await createMissingTopics(client, seed.topics, options)
   await options.syncMetadata?.()
   const markers = options.isDurable ? new Markers(client) : undefined
-  const keptTopics: string[] = []
   let writtenRecords = 0
   let reportAt = client.clock.monotonic() + PROGRESS_INTERVAL_MS
   const written = (count: number): void => {
@@ -77,14 +79,15 @@ export async function applySeed(
     reportAt = client.clock.monotonic() + PROGRESS_INTERVAL_MS
     log.info(`Wrote ${writtenRecords} seed ${writtenRecords === 1 ? 'record' : 'records'}`)
   }
-  for (const topic of seed.topics) {
+  const requests = new TopicRequests(client)
+  const kept = await forEachTopic(seed.topics, { log, sizeOf }, async (topic, topicLog) => {
     const { name, data } = topic
-    const isKept =
-      data !== undefined &&
-      !(await writeTopic(client, topic, data, { log, nowMs, keepsRecords, markers, written }))
-    if (isKept) keptTopics.push(name)
-    if (!created.has(name)) await warnOfDifferences(client, topic, { isKept, log })
-  }
+    const how = { log: topicLog, nowMs, keepsRecords, markers, written }
+    const isKept = data !== undefined && !(await writeTopic(requests, topic, data, how))
+    if (!created.has(name)) await warnOfDifferences(requests, topic, { isKept, log: topicLog })
+    return isKept ? [name] : []
+  })
+  const keptTopics = kept.flat()
   await markers?.removeGroup()
   const isSeeded = ({ name, data }: SeedTopic): boolean =>
     data === undefined ? created.has(name) : !keptTopics.includes(name)
@@ -93,7 +96,7 @@ export async function applySeed(
     const changelogs = changelogsOf(seed, offsets)
     // A changelog that was already there may be ahead of the seed's offsets.
     const hasSeededState = changelogs.length > 0 && changelogs.every(isSeeded)
-    await commitMissing(client, offsets, hasSeededState ? SEEDED_METADATA : '', {
+    await commitMissing(requests, offsets, hasSeededState ? SEEDED_METADATA : '', {
       log,
       recordCounts,
     })
@@ -102,6 +105,11 @@ export async function applySeed(
   // ACLs come last, because they may deny the steps above to this client.
   await createAcls(client, seed.acls, options)
   return { createdTopics: created.size, writtenRecords, keptTopics }
+}
+
+function sizeOf({ name, partitions, data }: SeedTopic): TopicSize {
+  const bytes = data?.records.reduce((sum, record) => sum + maxSizeOf(record), 0) ?? 0
+  return { name, partitions, bytes }
 }
 
 /** Writes the registry's IDs into the prefixes of the encoded keys and values. */
@@ -126,14 +134,15 @@ function changelogsOf({ topics }: Seed, { group, position }: SeedOffsets): SeedT
  * the results of `countRecords` for the next group.
  */
 async function commitMissing(
-  client: Client,
+  requests: TopicRequests,
   { group, topic, position }: SeedOffsets,
   metadata: string,
   { log, recordCounts }: { log: ApplyOptions['log']; recordCounts: Map<SeedTopic, number[]> },
 ): Promise<void> {
+  const { client } = requests
   const { name } = topic
   const committed = (await committedOffsets(client, group)).get(name)
-  const { ends } = await endOffsetsOf(client, name)
+  const { ends } = await endOffsetsOf(requests, name)
   const counts =
     position === 'latest'
       ? getOrCreate(recordCounts, topic, () => countRecords(topic, ends.length))

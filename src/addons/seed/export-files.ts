@@ -24,12 +24,17 @@ export class ExportedFiles {
 
   /** Adds a file and returns its path. Throws StartFailure if the seed would be too large. */
   add(folder: string, name: string, extension: string, text: string): string {
+    const path = this.#newPath(folder, name, extension)
+    this.#write(path, text)
+    return path
+  }
+
+  #newPath(folder: string, name: string, extension: string): string {
     const safe = name.replaceAll(/^\.|[^\w.-]/g, '_').slice(0, MAX_NAME_LENGTH)
     const stem = `${folder}/${RESERVED_ON_WINDOWS.test(safe) ? '_' : ''}${safe}`
     let path = stem + extension
     for (let n = 2; this.#usedPaths.has(path.toLowerCase()); n++) path = `${stem}-${n}${extension}`
     this.#usedPaths.add(path.toLowerCase())
-    this.#write(path, text)
     return path
   }
 
@@ -44,7 +49,7 @@ export class ExportedFiles {
       const size = Buffer.byteLength(line)
       if (files.bytes + size > MAX_FILE_BYTES) {
         if (text !== '') this.#write(files.paths.at(-1)!, text)
-        files.paths.push(this.add('records', topic, '.jsonl', ''))
+        files.paths.push(this.#newPath('records', topic, '.jsonl'))
         files.bytes = 0
         text = ''
       }

@@ -1,49 +1,66 @@
 // Finds and streams the newest committed records of each partition, without keeping them in memory.
-import { Codecs } from '../../../protocol/records/index.ts'
 import type { Client } from '../../client/client.ts'
-import { consume, type ConsumedRecord, EARLIEST, listOffsets } from '../../client/consume.ts'
+import type { ConsumedRecord } from '../../client/consume.ts'
+import { type OffsetRange, RangeReader } from '../../client/range-reader.ts'
+import { finishAll } from '../../client/topic-batches.ts'
+import { EARLIEST } from '../../client/topic-offsets.ts'
+import type { TopicRequests } from '../../client/topic-requests.ts'
 import { tooLarge } from './export-files.ts'
 import { stableEnds } from './export-transactions.ts'
 import { MAX_SEED_RECORDS } from './seed.ts'
 
-export interface ExportRange {
-  readonly topic: string
-  readonly partition: number
-  readonly start: number
-  readonly end: number
+export interface ExportRange extends OffsetRange {
   /** Whether older records are left out. */
   readonly isTruncated: boolean
 }
 
-/** A decoded record takes many times its size in memory, so each fetch is small. */
-const MAX_FETCH_BYTES = 256 * 1024
-const MAX_RECORDS_PER_WRITE = 500
+/**
+ * Retention and compaction can remove the records of a range while earlier topics are read. After
+ * this many records, the ranges of the remaining topics are therefore looked up again.
+ */
+const MAX_RECORDS_PER_LOOKUP = 20_000
 
-/** Returns the range of the newest `max` committed records of each partition. */
-export async function newestRanges(
-  client: Client,
+/**
+ * Returns the ranges of the newest `maxRecords` committed records of each partition, for one or
+ * more of the first topics.
+ */
+export async function nextRanges(
+  requests: TopicRequests,
+  topics: readonly string[],
+  { maxRecords, warn }: { readonly maxRecords: number; readonly warn: (message: string) => void },
+): Promise<ExportRange[][]> {
+  const next: ExportRange[][] = []
+  let count = 0
+  for (const wholes of await finishAll(topics.map((topic) => wholeRanges(requests, topic, warn)))) {
+    if (count >= MAX_RECORDS_PER_LOOKUP) break
+    const ranges: ExportRange[] = []
+    for (const whole of wholes) ranges.push(await narrowRange(requests.client, whole, maxRecords))
+    for (const { start, end } of ranges) count += end - start
+    next.push(ranges)
+  }
+  return next
+}
+
+/** Returns the range of all committed records of each partition. */
+async function wholeRanges(
+  requests: TopicRequests,
   topic: string,
-  max: number,
   warn: (message: string) => void,
 ): Promise<ExportRange[]> {
-  const partitions = (await client.topic(topic)).partitions.map((_, partition) => partition)
-  const ends = await stableEnds(client, topic, partitions, warn)
-  const starts = await listOffsets(client, topic, partitions, EARLIEST)
-  const ranges: ExportRange[] = []
-  for (const partition of partitions) {
-    const start = starts.get(partition)!
-    const end = ends.get(partition)!
-    const whole = { topic, partition, start, end, isTruncated: false }
-    ranges.push(end - start <= max ? whole : await narrowRange(client, whole, max))
-  }
-  return ranges
+  const metadata = await requests.topic(topic)
+  const ends = await stableEnds(requests, topic, warn)
+  const starts = await requests.offsets(topic, EARLIEST)
+  return ends.map((end, partition) => {
+    return { topic, partition, metadata, start: starts[partition]!, end, isTruncated: false }
+  })
 }
 
 /**
- * Compaction and transactions leave gaps, so this counts backwards in growing windows. One record
- * more than `max` shows that the export is truncated.
+ * Returns the range of the newest `max` records. Compaction and transactions leave gaps, so this
+ * counts backwards in growing windows. One record more than `max` shows that the export is truncated.
  */
 async function narrowRange(client: Client, whole: ExportRange, max: number): Promise<ExportRange> {
+  if (whole.end - whole.start <= max) return whole
   let start = whole.end
   let count = 0
   for (let size = max + 1; count <= max && start > whole.start; size *= 2) {
@@ -70,23 +87,13 @@ async function offsetAfter(client: Client, range: ExportRange, count: number): P
   return range.end
 }
 
-export async function* recordsIn(
+export function recordsIn(
   client: Client,
-  { topic, partition, start, end }: ExportRange,
-): AsyncGenerator<ConsumedRecord[]> {
-  if (start >= end) return
-  for await (const fetched of consume(client, topic, {
-    codecs: new Codecs(),
-    committed: true,
-    reset: () => 'earliest',
-    from: new Map([[partition, start]]),
-    partitions: [partition],
-    maxBytes: MAX_FETCH_BYTES,
-  })) {
-    const records = fetched.filter(({ offset }) => offset < end)
-    for (let at = 0; at < records.length; at += MAX_RECORDS_PER_WRITE) {
-      yield records.slice(at, at + MAX_RECORDS_PER_WRITE)
-    }
-    if ((fetched.at(-1)?.offset ?? -1) >= end - 1) return
-  }
+  range: ExportRange,
+): AsyncIterable<readonly ConsumedRecord[]> {
+  return readerOf(client, [range]).read(range)
+}
+
+export function readerOf(client: Client, ranges: readonly ExportRange[]): RangeReader {
+  return new RangeReader(client, ranges, { onlyCommitted: true })
 }

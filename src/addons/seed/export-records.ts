@@ -64,7 +64,7 @@ export async function recordLines(
 export async function guessLongs(
   topic: string,
   part: Part,
-  batches: readonly AsyncIterable<ConsumedRecord[]>[],
+  batches: readonly AsyncIterable<readonly ConsumedRecord[]>[],
   schemas: SchemaExport,
 ): Promise<boolean> {
   const decodes = async (bytes: Uint8Array) =>

@@ -3,8 +3,9 @@
 import { StartFailure } from '../../../base/start-failure.ts'
 import { listTransactions } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
-import { LAST_STABLE, LATEST, listOffsets } from '../../client/consume.ts'
 import { printedCommand } from '../../client/printed-command.ts'
+import { LAST_STABLE, LATEST } from '../../client/topic-offsets.ts'
+import type { TopicRequests } from '../../client/topic-requests.ts'
 
 const MAX_WAIT_MS = 60_000
 const POLL_MS = 250
@@ -13,18 +14,18 @@ const NOTICE_AFTER_MS = 2000
 
 /** Returns the last stable offsets, once they cover all records that the topic has now. */
 export async function stableEnds(
-  client: Client,
+  requests: TopicRequests,
   topic: string,
-  partitions: readonly number[],
   notify: (message: string) => void,
-): Promise<Map<number, number>> {
-  const ends = await listOffsets(client, topic, partitions, LATEST)
+): Promise<number[]> {
+  const { client } = requests
+  const ends = await requests.offsets(topic, LATEST)
   const startedAt = client.clock.monotonic()
   let hasNotified = false
   for (;;) {
-    const stable = await listOffsets(client, topic, partitions, LAST_STABLE)
-    const places = [...stable]
-      .filter(([partition, offset]) => offset < ends.get(partition)!)
+    const stable = (await requests.offsets(topic, LAST_STABLE)).slice(0, ends.length)
+    const places = [...stable.entries()]
+      .filter(([partition, offset]) => offset < ends[partition]!)
       .map(([partition, offset]) => `${topic}-${partition} from offset ${offset}`)
       .join(', ')
     if (places === '') return stable

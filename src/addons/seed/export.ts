@@ -8,7 +8,10 @@ import type { Client } from '../../client/client.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
 import { hasCode, KafkaError } from '../../client/errors.ts'
 import { committedOffsets, type GroupOffsets } from '../../client/group-offsets.ts'
-import { describeTopicConfigs } from '../../client/configs.ts'
+import type { DescribedConfigs } from '../../client/configs.ts'
+import type { RangeReader } from '../../client/range-reader.ts'
+import { finishAll, topicBatches } from '../../client/topic-batches.ts'
+import { TopicRequests } from '../../client/topic-requests.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { validateTopicConfig } from '../../config/topic.ts'
 import type { RegistryClient } from '../registry/serde/index.ts'
@@ -16,7 +19,7 @@ import { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
 import { exportAcls } from './export-acls.ts'
 import { type AppendToFile, ExportedFiles } from './export-files.ts'
 import { raisedLimits } from './export-limits.ts'
-import { type ExportRange, newestRanges, recordsIn } from './export-ranges.ts'
+import { type ExportRange, nextRanges, readerOf, recordsIn } from './export-ranges.ts'
 import { guessLongs, recordLines } from './export-records.ts'
 import { checkSize, warnOfKeyless } from './export-omissions.ts'
 import { SchemaExport } from './export-schemas.ts'
@@ -58,16 +61,15 @@ export async function exportSeed(client: Client, options: ExportOptions): Promis
   const topics = new Map<string, object>()
   const groups = new Map<string, { readonly offsets: Map<string, Map<number, number>> }>()
   const withoutSubject: (readonly [topic: string, part: 'key' | 'value'])[] = []
-  for (const name of options.topics.toSorted()) {
-    const config = await configOf(client, name, options.warn)
-    const ranges = await newestRanges(client, name, options.maxRecords, options.warn)
+  for await (const { name, described, ranges, reader } of sourcesOf(client, options)) {
+    const config = configOf(described, options.warn)
     const hasSubject = { key: false, value: false }
     for (const part of ['key', 'value'] as const) {
       hasSubject[part] = (await schemas?.includeIfExists(`${name}-${part}`)) ?? false
       if (!hasSubject[part]) withoutSubject.push([name, part])
     }
     const positions = ranges.map((range) => positionsIn(range, committed))
-    const topic = { name, config, ranges, hasSubject, positions }
+    const topic = { name, config, ranges, reader, hasSubject, positions }
     const records = await writeRecords(topic, { ...options, client, files, schemas })
     topics.set(name, {
       partitions: ranges.length,
@@ -102,10 +104,42 @@ export async function exportSeed(client: Client, options: ExportOptions): Promis
   options.append(MANIFEST, text)
 }
 
+interface Source extends Pick<SourceTopic, 'name' | 'ranges' | 'reader'> {
+  readonly described: DescribedConfigs
+}
+
+/** Yields the topics in the order of their names. It looks them up one batch at a time. */
+async function* sourcesOf(client: Client, options: ExportOptions): AsyncGenerator<Source, void> {
+  const requests = new TopicRequests(client)
+  const sizeOf = (name: string) => ({
+    name,
+    partitions: client.cachedTopic(name)?.partitions.length ?? 1,
+  })
+  const describe = async (name: string) => {
+    const described = await requests.describeConfigs(name)
+    const { errorCode } = described
+    if (errorCode === errors.NONE || errorCode === errors.TOPIC_AUTHORIZATION_FAILED)
+      return described
+    throw new KafkaError(errorCode, `describe topic ${name}`)
+  }
+  for (const names of topicBatches(options.topics.toSorted(), sizeOf)) {
+    const described = await finishAll(names.map(describe))
+    for (let at = 0; at < names.length;) {
+      const next = await nextRanges(requests, names.slice(at), options)
+      const reader = readerOf(client, next.flat())
+      for (const ranges of next) {
+        yield { name: names[at]!, described: described[at]!, ranges, reader }
+        at++
+      }
+    }
+  }
+}
+
 interface SourceTopic {
   readonly name: string
   readonly config: Map<string, string | number>
   readonly ranges: readonly ExportRange[]
+  readonly reader: RangeReader
   readonly hasSubject: Readonly<Record<'key' | 'value', boolean>>
   /** The groups' positions in each partition. */
   readonly positions: readonly (readonly GroupPosition[])[]
@@ -119,7 +153,7 @@ interface RunningExport extends Pick<ExportOptions, 'warn' | 'isRaw'> {
 
 /** Returns the number of records. Updates the topic's `config` and `positions` to match them. */
 async function writeRecords(
-  { name, config, ranges, hasSubject, positions }: SourceTopic,
+  { name, config, ranges, reader, hasSubject, positions }: SourceTopic,
   { client, files, schemas, warn, isRaw }: RunningExport,
 ): Promise<number> {
   const needsKey = String(config.get('cleanup.policy') ?? '').includes('compact')
@@ -132,7 +166,7 @@ async function writeRecords(
   let keyless = 0
   const undecoded = new SchemaEvidence()
   for (const range of ranges) {
-    for await (const read of recordsIn(client, range)) {
+    for await (const read of reader.read(range)) {
       for (const record of read) checkSize(name, record)
       const records = read.filter(({ key }) => key !== null || !needsKey)
       for (const [key, value] of raisedLimits(config, records, client.clock.now())) {
@@ -216,15 +250,12 @@ function advance(positions: readonly GroupPosition[], records: readonly Consumed
   }
 }
 
-async function configOf(
-  client: Client,
-  topic: string,
+function configOf(
+  { resourceName: topic, errorCode, configs }: DescribedConfigs,
   warn: ExportOptions['warn'],
-): Promise<Map<string, string | number>> {
-  const { errorCode, configs } = (await describeTopicConfigs(client, [topic]))[0]!
-  if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED) {
+): Map<string, string | number> {
+  if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED)
     warn(`Skipping the configuration of ${topic}: the DescribeConfigs permission is missing.`)
-  } else if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `describe topic ${topic}`)
   const config = new Map<string, string | number>()
   for (const { name, value, configSource } of configs) {
     if (configSource !== CONFIG_SOURCE.topic || value === null || CLUSTER_KEYS.test(name)) continue

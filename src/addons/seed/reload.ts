@@ -8,6 +8,7 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import { createTopics, deleteTopics } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { ClientError } from '../../client/errors.ts'
+import { TopicRequests } from '../../client/topic-requests.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { PeerError } from '../../net/peer.ts'
 import type { SeedTopic } from './seed.ts'
@@ -76,6 +77,8 @@ export async function recreateTopics(
   topics: readonly SeedTopic[],
   { log }: CreateOptions,
 ): Promise<void> {
+  const requests = new TopicRequests(client)
+  // One topic at a time, so that a failure leaves at most one topic deleted.
   for (const topic of topics) {
     const { name } = topic
     // In ZooKeeper mode, deletion takes a moment. A running client can also create the topic again.
@@ -87,7 +90,7 @@ export async function recreateTopics(
           `Cannot delete topic ${name}: ${errorMessage ?? errorName(errorCode)}`,
         )
       }
-      if (await createTopic(client, topic, 0, log)) break
+      if (await createTopic(requests, topic, 0, log)) break
       if (await backoff.wait()) continue
       throw new StartFailure(
         `Cannot reload topic ${name}, because its deletion has not finished or a client keeps ` +

@@ -3,9 +3,8 @@ import type { Logger } from '../../../base/logger.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import type { Client } from '../../client/client.ts'
-import { EARLIEST, listOffsets } from '../../client/consume.ts'
-import { alterTopicConfigs, describeTopicConfigs } from '../../client/configs.ts'
+import { EARLIEST } from '../../client/topic-offsets.ts'
+import type { TopicRequests } from '../../client/topic-requests.ts'
 import { timestampRetentionMs } from '../../client/retention.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { fitsPartitions, splitByPartition } from './partitioning.ts'
@@ -26,15 +25,14 @@ export function declaredRetention({ config }: SeedTopic): TopicRetention {
 }
 
 /** Describes a topic that exists. */
-export async function currentRetention(client: Client, topic: SeedTopic): Promise<TopicRetention> {
-  const [found] = await describeTopicConfigs(
-    client,
-    [topic.name],
-    ['cleanup.policy', ...LIMIT_KEYS],
-  )
-  const own = found!.configs.filter(({ configSource }) => configSource === CONFIG_SOURCE.topic)
+export async function currentRetention(
+  requests: TopicRequests,
+  topic: SeedTopic,
+): Promise<TopicRetention> {
+  const found = await requests.describeConfigs(topic.name, ['cleanup.policy', ...LIMIT_KEYS])
+  const own = found.configs.filter(({ configSource }) => configSource === CONFIG_SOURCE.topic)
   return {
-    config: new Map(found!.configs.map(({ name, value }) => [name, value])),
+    config: new Map(found.configs.map(({ name, value }) => [name, value])),
     isChosen:
       declaredRetention(topic).isChosen || own.some(({ name }) => LIMIT_KEYS.includes(name)),
   }
@@ -45,16 +43,17 @@ export async function currentRetention(client: Client, topic: SeedTopic): Promis
  * cluster that rejects it causes only a warning, unless it would delete the records at once.
  */
 export async function disableDefaultRetention(
-  client: Client,
+  requests: TopicRequests,
   topic: SeedTopic,
   log: Logger,
 ): Promise<void> {
-  const { config, isChosen } = await currentRetention(client, topic)
+  const { client } = requests
+  const { config, isChosen } = await currentRetention(requests, topic)
   if (isChosen || config.get('cleanup.policy')?.includes('delete') === false) return
   const { errorCode } =
     (await client.link()).version(IncrementalAlterConfigs) === undefined
       ? { errorCode: errors.UNSUPPORTED_VERSION }
-      : await alterTopicConfigs(client, topic.name, [{ name: 'retention.ms', value: '-1' }])
+      : await requests.alterConfigs(topic.name, [{ name: 'retention.ms', value: '-1' }])
   if (errorCode === errors.NONE) return
   const { length: partitions } = (await client.topic(topic.name)).partitions
   const retentionMs = await timestampRetentionMs(client, topic.name)
@@ -85,15 +84,14 @@ export function rejectExpiredRecords(
 
 /** Whether a partition for which the seed has records no longer starts at offset 0. */
 export function hasLostRecords(
-  client: Client,
+  requests: TopicRequests,
   { name, data, partitioner }: SeedTopic,
 ): Promise<boolean> {
-  return withRetries(client, name, async () => {
-    const indexes = (await client.topic(name)).partitions.map((_, partition) => partition)
-    const starts = await listOffsets(client, name, indexes, EARLIEST)
-    const truncated = indexes.filter((partition) => starts.get(partition)! > 0)
-    if (truncated.length === 0 || !fitsPartitions(data!.records, indexes.length)) return false
-    const parts = splitByPartition(data!.records, indexes.length, partitioner)
+  return withRetries(requests.client, name, async () => {
+    const starts = await requests.offsets(name, EARLIEST)
+    const truncated = [...starts.keys()].filter((partition) => starts[partition]! > 0)
+    if (truncated.length === 0 || !fitsPartitions(data!.records, starts.length)) return false
+    const parts = splitByPartition(data!.records, starts.length, partitioner)
     return truncated.some((partition) => parts[partition]!.length > 0)
   })
 }

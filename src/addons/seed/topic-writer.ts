@@ -13,11 +13,12 @@
 import { createHash } from 'node:crypto'
 import type { Logger } from '../../../base/logger.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { buildBatch, Codecs, type NewRecord } from '../../../protocol/records/index.ts'
-import type { Client } from '../../client/client.ts'
-import { consume, LATEST, listOffsets } from '../../client/consume.ts'
+import { buildBatch, type NewRecord } from '../../../protocol/records/index.ts'
 import { hasCode } from '../../client/errors.ts'
-import { produceBatch } from '../../client/produce.ts'
+import type { OffsetRange } from '../../client/range-reader.ts'
+import { finishAll } from '../../client/topic-batches.ts'
+import { EARLIEST, LATEST } from '../../client/topic-offsets.ts'
+import type { TopicRequests } from '../../client/topic-requests.ts'
 import type { Markers } from './markers.ts'
 import { batchBoundaries, fitsPartitions, splitByPartition } from './partitioning.ts'
 import { disableDefaultRetention } from './retention.ts'
@@ -54,16 +55,17 @@ const MIN_PRODUCER_ID = 2 ** 52
  * records were skipped, because the topic has other records or too few partitions.
  */
 export async function writeTopic(
-  client: Client,
+  requests: TopicRequests,
   topic: SeedTopic,
   data: TopicData,
   options: WriteOptions,
 ): Promise<boolean> {
   const { name } = topic
   const { markers, log } = options
-  const warn = (text: string): void => log.warn(`${text}. ${reloadAdvice(client.target, topic)}`)
+  const warn = (text: string): void =>
+    log.warn(`${text}. ${reloadAdvice(requests.client.target, topic)}`)
   const gaps = `Topic ${name} may be missing seed records, because seeding was interrupted and`
-  const { topicId, ends } = await endOffsetsOf(client, name)
+  const { topicId, ends } = await endOffsetsOf(requests, name)
   const isEmpty = ends.every((end) => end === 0)
   const found = await markers?.get(name)
   if (!isEmpty && found === undefined) return false
@@ -78,19 +80,21 @@ export async function writeTopic(
   }
   const fingerprint = fingerprintOf(topic, parts, data.maxBatchBytes)
   const isResumed = found?.fingerprint === fingerprint
-  if (isEmpty && options.keepsRecords) await disableDefaultRetention(client, topic, log)
+  if (isEmpty && options.keepsRecords) await disableDefaultRetention(requests, topic, log)
   if (isEmpty || isResumed) {
     const startMs = isEmpty ? options.nowMs : found!.startMs
     await markers?.set(name, { fingerprint, startMs, generatedMs: data.generation?.timeMs })
     const producerId = producerIdOf(topicId, fingerprint)
     const plan = { name, parts, maxBatchBytes: data.maxBatchBytes, producerId, startMs }
-    const starts = isEmpty ? ends : await resumePoints(client, plan, ends)
+    const starts = isEmpty ? ends : await resumePoints(requests, plan, ends)
     const results = await Promise.all(
-      starts.map((start, partition) => writePartition(client, plan, { partition, start }, options)),
+      starts.map((start, partition) =>
+        writePartition(requests, plan, { partition, start }, options),
+      ),
     )
     if (results.includes(false)) warn(`${gaps} clients then wrote to the topic`)
   } else warn(`${gaps} the seed files then changed`)
-  await applyDeferredConfig(client, topic)
+  await applyDeferredConfig(requests, topic)
   await markers?.set(name, undefined)
   return isEmpty || isResumed
 }
@@ -101,24 +105,24 @@ export async function writeTopic(
  * topic's current max.message.bytes.
  */
 export async function hasOtherSeedRecords(
-  client: Client,
+  requests: TopicRequests,
   topic: SeedTopic,
   maxBatchBytes: number,
 ): Promise<boolean> {
   const { name, data, partitioner } = topic
-  const { topicId, ends } = await endOffsetsOf(client, name)
+  const { topicId, ends } = await endOffsetsOf(requests, name)
   const partition = ends.findIndex((end) => end > 0)
   if (partition === -1 || ends.length !== topic.partitions) return false
-  const options = { codecs: new Codecs(), partitions: [partition], maxBytes: 1 }
-  for await (const [first] of consume(client, name, options)) {
-    if (first === undefined) continue
-    if (first.producerId < MIN_PRODUCER_ID) break
-    const parts = splitByPartition(data!.records, ends.length, partitioner)
-    return [data!.maxBatchBytes, maxBatchBytes].every(
-      (limit) => producerIdOf(topicId, fingerprintOf(topic, parts, limit)) !== first.producerId,
-    )
-  }
-  return false
+  let producerId = -1
+  await requests.scan((await rangesOf(requests, name, ends))[partition]!, ([first]) => {
+    producerId = first!.producerId
+    return false
+  })
+  if (producerId < MIN_PRODUCER_ID) return false
+  const parts = splitByPartition(data!.records, ends.length, partitioner)
+  return [data!.maxBatchBytes, maxBatchBytes].every(
+    (limit) => producerIdOf(topicId, fingerprintOf(topic, parts, limit)) !== producerId,
+  )
 }
 
 /** Markers and producer IDs store the fingerprint, so it must not change for an existing seed. */
@@ -139,15 +143,30 @@ function producerIdOf(topicId: string, fingerprint: string): number {
 
 /** Returns the end offset of each partition. */
 export function endOffsetsOf(
-  client: Client,
+  requests: TopicRequests,
   topic: string,
 ): Promise<{ readonly topicId: string; readonly ends: number[] }> {
-  return withRetries(client, topic, async () => {
-    const { topicId, partitions } = await client.topic(topic)
-    const indexes = partitions.map((_, partition) => partition)
-    const ends = await listOffsets(client, topic, indexes, LATEST)
-    return { topicId, ends: indexes.map((partition) => ends.get(partition)!) }
+  return withRetries(requests.client, topic, async () => {
+    const { topicId } = await requests.topic(topic)
+    return { topicId, ends: await requests.offsets(topic, LATEST) }
   })
+}
+
+/** Returns the offsets that each partition still has before `ends`. */
+async function rangesOf(
+  requests: TopicRequests,
+  topic: string,
+  ends: readonly number[],
+): Promise<OffsetRange[]> {
+  const metadata = await requests.topic(topic)
+  const starts = await requests.offsets(topic, EARLIEST)
+  return ends.map((end, partition) => ({
+    topic,
+    partition,
+    metadata,
+    start: starts[partition]!,
+    end,
+  }))
 }
 
 /**
@@ -156,22 +175,25 @@ export function endOffsetsOf(
  * repeat them.
  */
 async function resumePoints(
-  client: Client,
+  requests: TopicRequests,
   plan: Plan,
   ends: readonly number[],
 ): Promise<number[]> {
   const points = [...ends]
-  for await (const records of consume(client, plan.name, { codecs: new Codecs() })) {
-    for (const { partition, offset, producerId } of records) {
-      if (producerId !== plan.producerId && offset < ends[partition]!) points[partition]!--
-    }
-  }
+  const scans = (await rangesOf(requests, plan.name, ends)).map((range) =>
+    requests.scan(range, (records) => {
+      for (const { producerId } of records)
+        if (producerId !== plan.producerId) points[range.partition]!--
+      return true
+    }),
+  )
+  await finishAll(scans)
   return points
 }
 
 /** Returns false if the partition cannot be completed, because `start` is an overestimate. */
 async function writePartition(
-  client: Client,
+  requests: TopicRequests,
   { name, parts, maxBatchBytes, producerId, startMs }: Plan,
   { partition, start }: { readonly partition: number; readonly start: number },
   { written }: WriteOptions,
@@ -191,7 +213,7 @@ async function writePartition(
       .map((each) => withAbsoluteTime(each, startMs))
     const bytes = buildBatch(batch, { producerId, producerEpoch: 0, baseSequence })
     try {
-      await produceBatch(client, { topic: name, partition }, bytes)
+      await requests.produce({ topic: name, partition }, bytes)
       written(batch.length)
       isComplete = true
     } catch (error) {

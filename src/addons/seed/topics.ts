@@ -2,11 +2,11 @@
 import { Backoff } from '../../../base/retry.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { Logger } from '../../../base/logger.ts'
-import { createTopics } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
-import { alterTopicConfigs } from '../../client/configs.ts'
+import { TopicRequests } from '../../client/topic-requests.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { printedCommand } from '../../client/printed-command.ts'
+import { forEachTopic } from './each-topic.ts'
 import { NO_TIME_LIMIT, reloadAdvice, type SeedTopic } from './seed.ts'
 
 /**
@@ -36,10 +36,18 @@ export async function createMissingTopics(
   const metadata = await client.metadata(null)
   const existing = new Map(metadata.topics.map((each) => [each.name, each.partitions.length]))
   const deadline = client.clock.monotonic() + (options.expectsBrokers ? client.requestTimeoutMs : 0)
-  for (const topic of topics) {
+  const requests = new TopicRequests(client)
+  let isWaiting = false
+  // All topics of a batch wait for the same brokers.
+  const info = (text: string): void => {
+    if (!isWaiting) options.log.info(text)
+    isWaiting = true
+  }
+  const how = { log: { ...options.log, info }, sizeOf: (topic: SeedTopic) => topic }
+  await forEachTopic(topics, how, async (topic, log) => {
     const count = existing.get(topic.name) ?? 0
     if (count === 0) {
-      if (await createTopic(client, topic, deadline, options.log)) created.add(topic.name)
+      if (await createTopic(requests, topic, deadline, log)) created.add(topic.name)
     } else if (count !== topic.partitions) {
       const alter = ['topics', 'alter', topic.name, '--partitions', String(topic.partitions)]
       const advice =
@@ -48,12 +56,12 @@ export async function createMissingTopics(
             ? 'To remove partitions, delete the topic first'
             : `To add partitions, run: ${printedCommand(client.target, ...alter)}`
           : reloadAdvice(client.target, topic)
-      options.log.warn(
+      log.warn(
         `Topic ${topic.name} already exists with a partition count of ${count}, so the ` +
           `requested count (${topic.partitions}) is ignored. ${advice}`,
       )
     }
-  }
+  })
   return created
 }
 
@@ -62,11 +70,12 @@ export async function createMissingTopics(
  * brokers to hold the replicas.
  */
 export async function createTopic(
-  client: Client,
+  requests: TopicRequests,
   topic: SeedTopic,
   deadline: number,
   log: Logger,
 ): Promise<boolean> {
+  const { client } = requests
   const { name, partitions: numPartitions } = topic
   const config = topic.data === undefined ? topic.config : withoutTimestampRules(topic.config)
   const configs = Array.from(config, ([key, value]) => ({ name: key, value }))
@@ -82,13 +91,13 @@ export async function createTopic(
         `${replicationFactor}`,
     )
   }
-  const countBrokers = async () => (await client.metadata([])).brokers.length
   // A request that is bound to fail would be logged as a client's error.
-  const available = replicationFactor > 1 && backoff.isOver ? await countBrokers() : Infinity
+  const available =
+    replicationFactor > 1 && backoff.isOver ? await requests.brokerCount() : Infinity
   if (available < replicationFactor) reduceTo(available)
   for (;;) {
     const wanted = { name, numPartitions, replicationFactor, configs }
-    const { errorCode, errorMessage } = (await createTopics(client, [wanted]))[0]!
+    const { errorCode, errorMessage } = await requests.create(wanted)
     if (errorCode === errors.NONE) return true
     if (errorCode === errors.TOPIC_ALREADY_EXISTS) return false
     if (errorCode !== errors.INVALID_REPLICATION_FACTOR || replicationFactor === 1) {
@@ -97,7 +106,7 @@ export async function createTopic(
     if (backoff.failures === 0 && !backoff.isOver)
       log.info(`Waiting for more brokers to join before creating topic ${name}`)
     if (await backoff.wait()) continue
-    const brokers = await countBrokers()
+    const brokers = await requests.brokerCount()
     reduceTo(replicationFactor < 0 ? brokers : Math.min(brokers, replicationFactor - 1))
   }
 }
@@ -112,10 +121,13 @@ export function deferredConfigOf({ config, data }: SeedTopic): Map<string, strin
   return new Map([...config].filter(([key]) => data !== undefined && DEFERRED_KEYS.has(key)))
 }
 
-export async function applyDeferredConfig(client: Client, topic: SeedTopic): Promise<void> {
+export async function applyDeferredConfig(
+  requests: TopicRequests,
+  topic: SeedTopic,
+): Promise<void> {
   const configs = Array.from(deferredConfigOf(topic), ([name, value]) => ({ name, value }))
   if (configs.length === 0) return
-  const { errorCode, errorMessage } = await alterTopicConfigs(client, topic.name, configs)
+  const { errorCode, errorMessage } = await requests.alterConfigs(topic.name, configs)
   if (errorCode === errors.NONE) return
   throw new StartFailure(
     `Cannot configure topic ${topic.name}: ${errorMessage ?? errorName(errorCode)}`,

@@ -10,6 +10,8 @@ export class StagingFolder {
   readonly #path: string
   /** The target and its parents, as far as they did not exist before the export. */
   readonly #created: string[] = []
+  /** The folders in which `append` has written. */
+  readonly #folders = new Set<string>()
   /** The entries that an unfinished `publish` has moved into the target. */
   #moved: string[] = []
 
@@ -27,7 +29,9 @@ export class StagingFolder {
 
   append(relative: string, text: string): void {
     const path = relative.split('/').reduce((parent, name) => join(parent, name), this.#path)
-    this.#fs.mkdir(parentOf(path))
+    const folder = parentOf(path)
+    if (!this.#folders.has(folder)) this.#fs.mkdir(folder)
+    this.#folders.add(folder)
     const bytes = Buffer.from(text)
     const handle = this.#fs.open(path, 'create')
     try {

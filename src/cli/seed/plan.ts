@@ -1,4 +1,5 @@
 // Works out what `samsa seed` would delete, and which of the seed's records would not stay.
+import { pushAll } from '../../../base/arrays.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import {
   currentRetention,
@@ -6,7 +7,9 @@ import {
   rejectExpiredRecords,
 } from '../../addons/seed/retention.ts'
 import type { Seed, SeedTopic } from '../../addons/seed/seed.ts'
-import { type Client, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
+import { type Client, EARLIEST, LATEST } from '../../client/index.ts'
+import { finishAll, topicBatches } from '../../client/topic-batches.ts'
+import { TopicRequests } from '../../client/topic-requests.ts'
 
 type BrokerConfig = ReadonlyMap<string, string | null>
 
@@ -23,21 +26,21 @@ export interface ExistingTopic {
 /** Returns the seed's topics that the cluster already has. */
 export async function existingTopics(client: Client, seed: Seed): Promise<ExistingTopic[]> {
   const all = new Map((await client.metadata(null)).topics.map((each) => [each.name, each]))
-  const existing: ExistingTopic[] = []
-  for (const topic of seed.topics) {
-    const found = all.get(topic.name)
-    if (found === undefined) continue
-    const indexes = found.partitions.map((_, partition) => partition)
-    const sum = async (time: number): Promise<number> => {
-      const offsets = await listOffsets(client, topic.name, indexes, time)
-      return [...offsets.values()].reduce((total, offset) => total + offset, 0)
-    }
+  const requests = new TopicRequests(client)
+  const describe = async (topic: SeedTopic): Promise<ExistingTopic> => {
+    const found = all.get(topic.name)!
+    const sum = async (time: number): Promise<number> =>
+      (await requests.offsets(topic.name, time)).reduce((total, offset) => total + offset, 0)
     const start = await sum(EARLIEST)
     const end = await sum(LATEST)
     const topicId = found.topicId === ZERO_UUID ? undefined : found.topicId
-    const { length: partitions } = indexes
-    existing.push({ topic, topicId, partitions, records: end - start, isUnused: end === 0 })
+    const { length: partitions } = found.partitions
+    return { topic, topicId, partitions, records: end - start, isUnused: end === 0 }
   }
+  const known = seed.topics.filter(({ name }) => all.has(name))
+  const existing: ExistingTopic[] = []
+  for (const batch of topicBatches(known, (topic) => topic))
+    pushAll(existing, await finishAll(batch.map(describe)))
   return existing
 }
 
@@ -52,19 +55,22 @@ export async function checkRetention(
 ): Promise<void> {
   if (broker.get('samsa.record.age') === 'arrival') return
   const nowMs = client.clock.now()
-  for (const topic of seed.topics) {
-    const existing = kept.find((each) => each.topic === topic)
-    if (topic.data === undefined || existing?.isUnused === false) continue
+  const requests = new TopicRequests(client)
+  const keptByTopic = new Map(kept.map((each) => [each.topic, each]))
+  const check = async (topic: SeedTopic): Promise<void> => {
+    const existing = keptByTopic.get(topic)
+    if (topic.data === undefined || existing?.isUnused === false) return
     const { config, isChosen } =
-      existing === undefined ? declaredRetention(topic) : await currentRetention(client, topic)
+      existing === undefined ? declaredRetention(topic) : await currentRetention(requests, topic)
     // Seeding turns off a retention time that is only the broker's default.
-    if (!isChosen) continue
+    if (!isChosen) return
     const policy = config.get('cleanup.policy') ?? broker.get('log.cleanup.policy') ?? 'delete'
     const retentionMs = Number(config.get('retention.ms') ?? defaultRetentionMs(broker))
-    if (!policy.includes('delete') || retentionMs < 0) continue
+    if (!policy.includes('delete') || retentionMs < 0) return
     const partitions = existing?.partitions ?? topic.partitions
     rejectExpiredRecords({ ...topic, partitions }, retentionMs, nowMs)
   }
+  for (const batch of topicBatches(seed.topics, (topic) => topic)) await finishAll(batch.map(check))
 }
 
 /** Kafka's default is seven days. */

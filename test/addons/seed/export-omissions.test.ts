@@ -3,7 +3,8 @@ import { expect, test, vi } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { checkSize } from '../../../src/addons/seed/export-omissions.ts'
-import { newestRanges, recordsIn } from '../../../src/addons/seed/export-ranges.ts'
+import { TopicRequests } from '../../../src/client/topic-requests.ts'
+import { nextRanges, recordsIn } from '../../../src/addons/seed/export-ranges.ts'
 import { type ConsumedRecord, produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { alterTopicConfigs } from '../../../src/client/configs.ts'
 import { exportFiles, lines, load, NOW, startTarget, text } from './harness.ts'
@@ -67,9 +68,12 @@ test('fails and names a transaction that stays open for a minute', async () => {
       return typeof client[name] === 'function' ? client[name].bind(client) : client[name]
     },
   })
-  await expect(newestRanges(stub, 't', Infinity, (line) => warnings.push(line))).rejects.toThrow(
-    'open for a minute in t-0 from offset 1 (transactional.id tx)',
-  )
+  await expect(
+    nextRanges(new TopicRequests(stub), ['t'], {
+      maxRecords: Infinity,
+      warn: (line) => warnings.push(line),
+    }),
+  ).rejects.toThrow('open for a minute in t-0 from offset 1 (transactional.id tx)')
   expect(warnings).toEqual([expect.stringContaining('Waiting up to a minute')])
   await producer.close()
 })
@@ -119,7 +123,8 @@ test('refuses a record that is too large for a request once it is decompressed',
 
 test('keeps the newest records if older ones are deleted during the export', async () => {
   const { client } = await startSource(['a', 'b', 'c', 'd'].map((value) => ({ value })))
-  const [range] = await newestRanges(client, 't', 2, () => undefined)
+  const options = { maxRecords: 2, warn: () => undefined }
+  const [[range]] = await nextRanges(new TopicRequests(client), ['t'], options)
   const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }]
   const to = (await client.topic('t')).partitions[0].leaderId
   await client.send(DeleteRecords, { topics, timeoutMs: 30_000 }, { to })

@@ -8,6 +8,7 @@ import { type ExportOptions, exportSeed } from '../../../src/addons/seed/export.
 import { loadSeed } from '../../../src/addons/seed/load.ts'
 import type { Seed } from '../../../src/addons/seed/seed.ts'
 import { Client, consume, type ConsumedRecord } from '../../../src/client/index.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startBrokers } from '../../../src/testing/setup/start-brokers.ts'
 import type { StartKafkaOptions } from '../../../src/testing/arguments/start-options.ts'
 import { stopBrokers } from '../../../src/testing/brokers/started.ts'
@@ -54,12 +55,13 @@ export function avro(name: string, fields: readonly object[]): string {
   return JSON.stringify({ type: 'record', name, fields })
 }
 
-export async function startTarget(options: StartKafkaOptions = {}) {
+/** The clients bypass ACLs, unless `isExternal` makes them connect like applications. */
+export async function startTarget(options: StartKafkaOptions = {}, { isExternal = false } = {}) {
   const started = await startBrokers(options)
   const { instruments, port, registry } = started
   const connect = () =>
     new Client({
-      network: instruments.network.inner,
+      network: isExternal ? tcpNetwork() : instruments.network.inner,
       clock: instruments.machineClock,
       bootstrap: [{ host: '127.0.0.1', port }],
     })

@@ -1,19 +1,20 @@
 // Seeding is interrupted at every request, and then repeated as after a restart.
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { createTopics, deleteGroup, deleteTopics, listGroups } from '../../../src/client/admin.ts'
-import { commitOffsets, committedOffsets, Link, produce } from '../../../src/client/index.ts'
+import { commitOffsets, committedOffsets, produce } from '../../../src/client/index.ts'
 import { committedOffsetsAndMetadata } from '../../../src/client/group-offsets.ts'
 import { describeTopicConfigs } from '../../../src/client/configs.ts'
 import { lines, load, NOW, startTarget, text } from './harness.ts'
+import { runUntilKilled } from './kill.ts'
 import { SHORT_STRIDE } from '../../support/sample.ts'
 
 type Target = Awaited<ReturnType<typeof startTarget>>
 
 const VALUES = Array.from({ length: 12 }, (_, i) => `v${i}`)
 
-/** Each batch has two records, so each of the two partitions takes three requests. */
+/** Each batch has two records, so the two partitions take three shared requests. */
 function seedOf(values = VALUES, more = '') {
   return load({
     'seed.yaml': `
@@ -35,34 +36,9 @@ groups:
   })
 }
 
-/**
- * Applies the seed like a process that is killed at the request for which `isFatal` returns true.
- * Resolves with false if seeding finishes first.
- */
 async function killAt(target: Target, isFatal: (api: string) => boolean, isHandled = true) {
-  // oxlint-disable-next-line typescript/unbound-method -- it is called with its own `this`
-  const { call } = Link.prototype
-  const pending: Promise<unknown>[] = []
-  let isKilled = false
-  const spy = vi.spyOn(Link.prototype, 'call').mockImplementation(async function (
-    this: Link,
-    request,
-  ) {
-    if (isKilled) throw new Error('killed')
-    const isLast = request.api.name !== 'ApiVersions' && isFatal(request.api.name)
-    isKilled = isLast
-    const sent = !isLast || isHandled ? call.call(this, request) : undefined
-    if (sent) pending.push(sent)
-    if (!isLast) return sent
-    await Promise.allSettled(pending)
-    throw new Error('killed')
-  })
-  onTestFinished(() => spy.mockRestore())
-  await target.apply(await seedOf()).catch((error) => {
-    if (!isKilled) throw error
-  })
-  spy.mockRestore()
-  return isKilled
+  const seed = await seedOf()
+  return runUntilKilled(() => target.apply(seed), isFatal, isHandled)
 }
 
 function afterProduce(count: number): (api: string) => boolean {
@@ -108,9 +84,9 @@ test.each([true, false])('resumes after a kill at any request (handled: %s)', as
 
 test('resumes exactly if an application wrote after the kill, with the first time', async () => {
   const target = await startTarget()
-  await killAt(target, afterProduce(2))
+  await killAt(target, afterProduce(1))
   await writeOther(target)
-  await killAt(target, afterProduce(2))
+  await killAt(target, afterProduce(1))
   await writeOther(target)
   await target.apply(await seedOf(), { nowMs: NOW + 5000 })
   expect((await valuesOf(target)).filter((value) => value !== 'x')).toEqual(VALUES)
@@ -119,7 +95,7 @@ test('resumes exactly if an application wrote after the kill, with the first tim
 
 test('does not repeat records that were deleted after the kill', async () => {
   const target = await startTarget()
-  await killAt(target, afterProduce(2))
+  await killAt(target, afterProduce(1))
   await deleteAll(target)
   await target.apply(await seedOf())
   expect(await valuesOf(target)).toEqual([...VALUES.slice(2, 6), ...VALUES.slice(8)])
@@ -127,7 +103,7 @@ test('does not repeat records that were deleted after the kill', async () => {
 
 test('warns if deleted records hide how far the seeding got', async () => {
   const target = await startTarget()
-  await killAt(target, afterProduce(2))
+  await killAt(target, afterProduce(1))
   await writeOther(target)
   await deleteAll(target)
   await target.apply(await seedOf())
@@ -137,7 +113,7 @@ test('warns if deleted records hide how far the seeding got', async () => {
 
 test('warns, and writes nothing, if the seed changed after the kill', async () => {
   const target = await startTarget()
-  await killAt(target, afterProduce(2))
+  await killAt(target, afterProduce(1))
   const changed = await seedOf(['new', ...VALUES])
   await target.apply(changed)
   await target.apply(changed)
@@ -172,7 +148,7 @@ test('writes each record once if several nodes apply the same seed at the same t
 
 test('still resumes a topic after a start with a seed that lacks it', async () => {
   const target = await startTarget()
-  await killAt(target, afterProduce(2))
+  await killAt(target, afterProduce(1))
   await target.apply(
     await load({ 'seed.yaml': 'topics: { u: { records: u.csv } }', 'u.csv': 'value\na' }),
   )

@@ -13,7 +13,7 @@ import {
 import { systemClock } from '../../../base/clock.ts'
 import { buildBatch } from '../../../protocol/records/index.ts'
 import { Client } from '../../../src/client/index.ts'
-import { produceBatch } from '../../../src/client/produce.ts'
+import { TopicRequests } from '../../../src/client/topic-requests.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 
@@ -150,7 +150,7 @@ test('a producer expires by the arrival of its records, also after a restart', a
     const bootstrap = [{ host: '127.0.0.1', port: Number(kafka.bootstrapServers.split(':')[1]) }]
     const own = new Client({ network: tcpNetwork(), clock: systemClock(), bootstrap })
     const bytes = buildBatch([record], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
-    await produceBatch(own, { topic: 'week', partition: 0 }, bytes)
+    await new TopicRequests(own).produce({ topic: 'week', partition: 0 }, bytes)
     await own.close()
     return values('week')
   }

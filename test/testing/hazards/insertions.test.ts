@@ -4,7 +4,7 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/index.ts'
 import { LATEST, listOffsets, produce, TransactionalProducer } from '../../../src/client/index.ts'
-import { produceBatch } from '../../../src/client/produce.ts'
+import { TopicRequests } from '../../../src/client/topic-requests.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { codecs } from '../../support/batches.ts'
 import {
@@ -96,7 +96,9 @@ describe.each([
     kafka.hazards.add(kind, { topic: 'small' })
     const records = [recordOf('a', 'k'), recordOf('b'.repeat(300), 'k')]
     const to = { topic: 'small', partition: 0 }
-    await expect(produceBatch(await connect(kafka), to, buildBatch(records, {}))).rejects.toThrow()
+    await expect(
+      new TopicRequests(await connect(kafka)).produce(to, buildBatch(records, {})),
+    ).rejects.toThrow()
     expect(await endOffset('small')).toBe(0)
   })
 
