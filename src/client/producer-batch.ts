@@ -7,7 +7,10 @@ import type { NewRecord } from '../../protocol/records/index.ts'
 
 /** The maximum size of a batch before compression, unless it has only one record. */
 export const BATCH_BYTES = 512 * 1024
-const DEFAULT_BATCHING = { partitioningEpoch: 0, batchBytes: BATCH_BYTES }
+const DEFAULT_BATCHING = {
+  topic: { partitioningEpoch: 0, batchBytes: BATCH_BYTES },
+  lastBatchBytes: 0,
+}
 const INITIAL_BYTES = 1024
 const INITIAL_TAGS = 512
 
@@ -200,8 +203,7 @@ export function appendTo(
   queue: ProducerBatch[],
   record: BinaryRecord & Routing,
   delivered: DeliveryCallback,
-  { partitioningEpoch, batchBytes } = DEFAULT_BATCHING,
-  expectedBytes = 0,
+  { topic: { partitioningEpoch, batchBytes }, lastBatchBytes } = DEFAULT_BATCHING,
 ): void {
   const last = queue.length === 0 ? undefined : queue[queue.length - 1]
   if (
@@ -211,7 +213,7 @@ export function appendTo(
     return last.append(record, delivered)
   }
   // A batch that follows a full one is likely to be filled too.
-  const capacity = INITIAL_BYTES + (last === undefined ? expectedBytes : batchBytes)
+  const capacity = INITIAL_BYTES + (last === undefined ? lastBatchBytes : batchBytes)
   const batch = new ProducerBatch(partitioningEpoch, Math.min(capacity, BATCH_BYTES))
   batch.append(record, delivered)
   queue.push(batch)

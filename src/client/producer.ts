@@ -292,7 +292,7 @@ export class Producer {
     const partitionQueue = queueOf(topic, partitionFor(record, found, topic), this.#client.clock)
     const { queue } = partitionQueue
     const { length } = queue
-    appendTo(queue, record, delivered, topic, partitionQueue.lastBatchBytes)
+    appendTo(queue, record, delivered, partitionQueue)
     // The first record of a batch has scheduled the sending, unless a retry or a response will.
     if (queue.length > length && partitionQueue.batch === null) this.#markReady(partitionQueue)
   }
