@@ -52,6 +52,9 @@ describe.each(releasesWith('schemas'))('%s', (commit) => {
     const { sendRequest: ask, instance } = await proxied({ running: (await opened()).broker })
     const url = await instance({ format }, topic)
     const [record] = await ask(`GET ${url}/records?timeout=10000`)
-    expect(record.value).toEqual(records[topic])
+    // The proxy responds in Protobuf's JSON form, and the record was sent with the declared names.
+    const { first_name: firstName, sum } = records.payments
+    const payment = { firstName, sum: { cents: `${sum.cents}` } }
+    expect(record.value).toEqual(topic === 'payments' ? payment : records[topic])
   })
 })

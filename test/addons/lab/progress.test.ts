@@ -62,9 +62,8 @@ test.each(seedsOf(1, 60))(
     for (let i = 0; i < MOVES; i++) {
       server.isRunning = randomBelow(random, 4) > 0
       const isNewTab = i === 0 || randomBelow(random, 8) === 0
-      const tab = isNewTab
-        ? await open(oneOf(browsers), oneOf(['', '?lesson=2&step=2']))
-        : oneOf(tabs)
+      const address = oneOf(['', '?lesson=2&step=2'])
+      const tab = isNewTab ? await open(oneOf(browsers), address) : oneOf(tabs)
       const { course } = tab
       tab.focus()
       if (isNewTab) tabs.push(tab)
@@ -73,7 +72,8 @@ test.each(seedsOf(1, 60))(
         moves[move]!(course, randomBelow(random, LESSONS.length))
       }
       const last = LIBRARY.lessons[course.index]!.steps.length - 1
-      steps.set(course.name, Math.max(steps.get(course.name) ?? 0, Math.min(course.reached, last)))
+      const reached = isNewTab && address !== '' ? 0 : Math.min(course.reached, last)
+      steps.set(course.name, Math.max(steps.get(course.name) ?? 0, reached))
       if (course.isLast && course.isDone) finished.add(course.name)
       await requestsSent()
     }

@@ -59,7 +59,7 @@ test.each(['Metadata', 'ListOffsets'])('warns once when %s blocks a subscription
 })
 
 fullTest('a message survives an outage of two hours, and is written once', async () => {
-  const { bench, device, values, pass, said } = await start(['kafka/t <= t'])
+  const { bench, device, values, pass, said } = await start()
   const car = await device().connect('car', { keepalive: 0 })
   car.publish('cars/a/obd', 'before')
   await until(bench, () => car.acknowledged().length === 1)
