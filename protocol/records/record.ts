@@ -246,27 +246,27 @@ export class RecordCursor {
   #walkHeaders(count: number): void {
     if (count < 0 || count > this.#end - this.#at) {
       this.#fail('A record has an invalid number of headers.')
+      return
     }
     const bytes = this.bytes
     const end = this.#end
     let at = this.#at
     let total = 0
-    // Keys and values alternate. The position is a local variable, which makes the loop much faster.
-    for (let i = 0; i < 2 * count && this.fault === undefined; i++) {
-      let length = at < end ? bytes[at]! : 0x80
-      if (length < 0x80) {
-        length = (length >> 1) ^ -(length & 1)
-        at++
-      } else {
-        this.#at = at
-        length = this.#varint()
-        at = this.#at
+    // Keys and values alternate. Most have a length of one byte that is not negative.
+    for (let i = 0; i < 2 * count; i++) {
+      const byte = at < end ? bytes[at]! : 0x80
+      if ((byte & 0x81) === 0 && byte >> 1 < end - at) {
+        at += 1 + (byte >> 1)
+        total += byte >> 1
+        continue
       }
-      if (length > end - at) this.#fail('The fields of a record do not match its declared size.')
-      else if (length >= 0) {
-        at += length
-        total += length
-      } else if (i % 2 === 0) this.#fail('A header has a negative key size.')
+      this.#at = at
+      const length = this.#varint()
+      if (length < 0 && i % 2 === 0) this.#fail('A header has a negative key size.')
+      this.#skip(length)
+      if (this.fault !== undefined) return
+      at = this.#at
+      total += Math.max(0, length)
     }
     this.#at = at
     this.headerBytes = total
