@@ -18,7 +18,6 @@ export interface LeasedRegion {
 }
 
 const SCAN_WINDOW_BYTES = 64 * 1024
-const WRITE_BYTES = 256 * 1024
 /** Marks a file whose length is not synced, so a power loss could bring truncated bytes back. */
 const LENGTH_UNSYNCED = -1
 
@@ -132,13 +131,12 @@ export class LogFile implements FileOwner, LeasedFile {
     this.nameSynced = false
   }
 
-  /** Writes from[start, end) at the end of the file. */
+  /**
+   * Writes from[start, end) at the end of the file, in one call. Linux caches a large write in
+   * larger pages, which costs less CPU time than several small ones.
+   */
   write(from: Uint8Array, start: number, end: number): void {
-    const { handle } = this.#fileToWrite()
-    for (let at = start; at < end; at += WRITE_BYTES) {
-      const length = Math.min(WRITE_BYTES, end - at)
-      handle.write(from, at, length, this.written + at - start)
-    }
+    this.#fileToWrite().handle.write(from, start, end - start, this.written)
     this.written += end - start
   }
 
