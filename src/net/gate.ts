@@ -149,6 +149,10 @@ class DeferredEvents implements SocketEvents {
     this.receiver?.bytes(chunk)
   }
 
+  lendRoom(): Buffer | undefined {
+    return this.receiver?.lendRoom?.()
+  }
+
   drained(): void {
     this.receiver?.drained()
   }

@@ -86,6 +86,10 @@ export class RoutedConnection implements SocketEvents {
     this.#broker?.bytes(chunk)
   }
 
+  lendRoom(): Buffer | undefined {
+    return this.#broker?.lendRoom?.()
+  }
+
   drained(): void {
     this.#broker?.drained()
   }

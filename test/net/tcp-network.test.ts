@@ -1,13 +1,14 @@
 // Tests behavior that is specific to real loopback sockets, and a listener end to end.
 import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { Deadlines } from '../../base/deadlines.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 import { BufferPool } from '../../src/net/buffer-pool.ts'
 import { FlushQueue } from '../../src/net/flush-queue.ts'
+import { FrameSplitter } from '../../src/net/frames.ts'
 import { Heartbeats } from '../../src/net/heartbeats.ts'
 import { ConnectionLimiter } from '../../src/net/connection-limiter.ts'
 import { Listener } from '../../src/net/listener.ts'
@@ -106,6 +107,31 @@ describe.each(['scratch', 'data'] as const)('a TCP listener in %s read mode', (r
     }
     expect(hash(Buffer.concat(received))).toBe(hash(Buffer.concat(sent)))
     expect(budget.bytes()).toBe(0)
+    await listener.close()
+  })
+
+  test.runIf(reading === 'scratch')('reads large requests without copying them', async () => {
+    const { listener } = await serve(() => undefined)
+    const client = connect(listener.address().port, '127.0.0.1')
+    const sent = request(3, pattern(500_000).toString('hex'))
+    const chunks = client[Symbol.asyncIterator]()
+    const exchange = async () => {
+      client.write(sent)
+      let received = Buffer.alloc(0)
+      while (received.length < sent.length)
+        received = Buffer.concat([received, (await chunks.next()).value as Buffer])
+      expect(hash(received)).toBe(hash(sent))
+    }
+    // The receive buffer grows during the first request.
+    await exchange()
+    const offer = vi.spyOn(FrameSplitter.prototype, 'offer')
+    await exchange()
+    const offered = offer.mock.calls.map(([chunk]) => chunk)
+    offer.mockRestore()
+    const copied = offered.filter(({ buffer }) => buffer.byteLength < sent.length)
+    expect(Buffer.concat(offered).length).toBe(sent.length)
+    expect(Buffer.concat(copied).length).toBeLessThanOrEqual(16 * 1024)
+    client.destroy()
     await listener.close()
   })
 
