@@ -11,7 +11,7 @@ import {
 import { shortened } from '../../base/printable.ts'
 import { asBuffer, putBinary } from '../../protocol/records/binary.ts'
 import type { RecordHeader } from '../../protocol/records/decode.ts'
-import { Writer } from '../../protocol/wire/writer.ts'
+import type { Writer } from '../../protocol/wire/writer.ts'
 import { isBytes, isObject } from '../../base/built-in-types.ts'
 
 /** A key or value that was decoded with a schema. */
@@ -39,12 +39,6 @@ const ESCAPES = Array.from({ length: 0x80 }, (_, code) => {
   const text = JSON.stringify(String.fromCharCode(code)).slice(1, -1)
   return text.length > 1 ? text : undefined
 })
-
-export function formatRecordJson(record: PrintableRecord): string {
-  const out = new Writer(256)
-  writeRecordJson(out, record)
-  return out.toBuffer().toString().slice(0, -1)
-}
 
 /**
  * Writes a record as one line of JSON, with its line break. Decoded JSON is inserted as text, so

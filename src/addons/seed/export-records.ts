@@ -2,14 +2,16 @@
 //
 // A record with a schema is written as encoded data if JSON would lose a part of it. A schema ID in
 // a header moves to the start of the key or value.
+import { Writer } from '../../../protocol/wire/writer.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
-import { type DecodedField, formatRecordJson } from '../../client/record-json.ts'
+import { type DecodedField, writeRecordJson } from '../../client/record-json.ts'
 import type { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
 import { SCHEMA_HEADERS, schemaHeader, schemaKeyOf } from '../registry/serde/wire.ts'
 import type { SchemaExport } from './export-schemas.ts'
 
 const PARTS = ['key', 'value'] as const
 const LONG_BYTES = 8
+const SLAB_BYTES = 16 * 1024
 
 type Part = (typeof PARTS)[number]
 
@@ -28,6 +30,7 @@ export async function recordLines(
   hasLongs: (part: Part) => Promise<boolean>,
 ): Promise<string[]> {
   const lines: string[] = []
+  const out = new Writer(SLAB_BYTES)
   for (const record of records) {
     const { partition, timestamp, key, value } = record
     let { headers } = record
@@ -52,7 +55,8 @@ export async function recordLines(
       // Seeding would encode text with the topic's schema, but it never encodes base64.
       if (hasSubject[part]) decoded[part] = { json: base64Of(bytes) }
     }
-    lines.push(`${formatRecordJson({ partition, timestamp, key, value, headers, decoded })}\n`)
+    writeRecordJson(out, { partition, timestamp, key, value, headers, decoded })
+    lines.push(out.takeBytes().toString())
   }
   return lines
 }
