@@ -1,5 +1,6 @@
 // Divides work on many topics into batches, whose topics are processed concurrently and share their
 // requests.
+import { pushAll } from '../../base/arrays.ts'
 import { getOrCreate } from '../../base/maps.ts'
 import type { Client } from './client.ts'
 
@@ -42,6 +43,21 @@ export function* topicBatches<Topic>(
     used.bytes += bytes
   }
   if (batch.length > 0) yield batch
+}
+
+/**
+ * Runs a job that sends a few requests at a time for each topic, and returns the results in the
+ * order of the topics. After a failure, no further batch starts.
+ */
+export async function mapInBatches<Topic, Result>(
+  topics: readonly Topic[],
+  nameOf: (topic: Topic) => string,
+  job: (topic: Topic) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = []
+  for (const batch of topicBatches(topics, (topic) => ({ name: nameOf(topic), partitions: 1 })))
+    pushAll(results, await finishAll(batch.map((topic) => job(topic))))
+  return results
 }
 
 /** Waits for all jobs, even if one fails. Then rejects with the first failure in their order. */

@@ -122,12 +122,19 @@ export class TopicRequests {
   /** Returns the offset of each of the topic's partitions. See `listOffsets`. */
   async offsets(name: string, place: OffsetsQuery['place']): Promise<number[]> {
     const indexes = (await this.topic(name)).partitions.map((_, partition) => partition)
-    const offsets = await offsetsFromLeaders(
-      this.client,
-      { name, partitions: indexes, place },
-      (query) => this.#offsets(query, `${query.to} ${place}`),
-    )
+    const offsets = await this.partitionOffsets(name, indexes, place)
     return indexes.map((partition) => offsets.get(partition)!)
+  }
+
+  /** Like `listOffsets`. */
+  partitionOffsets(
+    name: string,
+    partitions: readonly number[],
+    place: OffsetsQuery['place'],
+  ): Promise<Map<number, number>> {
+    return offsetsFromLeaders(this.client, { name, partitions, place }, (query) =>
+      this.#offsets(query, `${query.to} ${place}`),
+    )
   }
 
   /** Passes the range's records, committed or not, to `visit` until it returns false. */

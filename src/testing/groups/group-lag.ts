@@ -4,11 +4,14 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
 import { coordinatorOf } from '../../client/admin.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
-import { consume, EARLIEST, LATEST, listOffsets } from '../../client/consume.ts'
+import { consume, EARLIEST, LATEST } from '../../client/consume.ts'
 import { type DescribedGroup, describeGroup, describeGroups } from '../../client/describe-groups.ts'
 import { committedOffsets } from '../../client/group-offsets.ts'
 import { listShareGroupOffsets } from '../../client/share-offsets.ts'
 import { countReadable, type UnreadRange } from '../../client/readable-records.ts'
+import { mapInBatches } from '../../client/topic-batches.ts'
+import { formatTopicPartition } from '../../client/topic-partition.ts'
+import { TopicRequests } from '../../client/topic-requests.ts'
 import type { ConsumerPositions } from '../clients/consumer-positions.ts'
 import type { GroupMembers } from '../clients/group-members.ts'
 import type { KafkaRecord } from '../records/record.ts'
@@ -91,36 +94,32 @@ export async function progressOf(
   // A group exists from its first JoinGroup request, which may only return a member ID. Its topics
   // are unknown until the member has joined.
   if (members.length === 0 && topics.size === 0) return undefined
-  const lags = await Promise.all(
-    Array.from(topics, async (topic) => {
-      const bounds = await boundsOf(client, topic)
-      if (bounds === undefined) return []
-      const fetchesOf = (partition: number) =>
-        members.flatMap(({ clientId }) =>
-          seen.members.candidatesOf(group, { clientId, topic, partition }),
-        )
-      const byOffsets = offsetLags(topic, bounds, committed.get(topic), fetchesOf).map(
-        (partitionLag) => {
-          // A consumer at `latest` skips the seed's records, and may never commit in their partition.
-          const seeded = seen.readers.initialEndOf(partitionLag)
-          const fetches = fetchesOf(partitionLag.partition)
-          const hasSkipped =
-            partitionLag.committed === null &&
-            fetches.length > 0 &&
-            fetches.every(({ first, before }) => (before?.first ?? first) >= seeded)
-          const from =
-            hasSkipped && seeded <= partitionLag.end
-              ? Math.max(partitionLag.from, seeded)
-              : partitionLag.from
-          return { ...partitionLag, from, lag: partitionLag.end - from }
-        },
+  const lags = await lagsIn(client, topics, (topic, bounds) => {
+    const fetchesOf = (partition: number) =>
+      members.flatMap(({ clientId }) =>
+        seen.members.candidatesOf(group, { clientId, topic, partition }),
       )
-      return readableLags(source, bounds.metadata, byOffsets, precision)
-    }),
-  )
+    const byOffsets = offsetLags(topic, bounds, committed.get(topic), fetchesOf).map(
+      (partitionLag) => {
+        // A consumer at `latest` skips the seed's records, and may never commit in their partition.
+        const seeded = seen.readers.initialEndOf(partitionLag)
+        const fetches = fetchesOf(partitionLag.partition)
+        const hasSkipped =
+          partitionLag.committed === null &&
+          fetches.length > 0 &&
+          fetches.every(({ first, before }) => (before?.first ?? first) >= seeded)
+        const from =
+          hasSkipped && seeded <= partitionLag.end
+            ? Math.max(partitionLag.from, seeded)
+            : partitionLag.from
+        return { ...partitionLag, from, lag: partitionLag.end - from }
+      },
+    )
+    return readableLags(source, bounds.metadata, byOffsets, precision)
+  })
   return {
     isSharing: false,
-    lags: lags.flat(),
+    lags,
     isAssigned: assignedTo(found).length > 0,
     unread: members.flatMap((member) => seen.members.unreadBy(member)),
   }
@@ -140,12 +139,10 @@ const REBALANCING_STATES: ReadonlySet<string> = new Set([
  * partitions has a committed offset or is already being fetched.
  */
 export function isUpToDate({ lags, unread }: GroupProgress): boolean {
-  const hasOffset = (wanted: TopicPartition): boolean =>
-    lags.some(
-      ({ topic, partition, committed }) =>
-        topic === wanted.topic && partition === wanted.partition && committed !== null,
-    )
-  return totalOf(lags) === 0 && unread.every(hasOffset)
+  const withOffset = new Set(
+    lags.filter(({ committed }) => committed !== null).map(formatTopicPartition),
+  )
+  return totalOf(lags) === 0 && unread.every((one) => withOffset.has(formatTopicPartition(one)))
 }
 
 export function totalOf(lags: readonly PartitionLag[]): number {
@@ -166,18 +163,36 @@ interface Bounds {
   readonly ends: ReadonlyMap<number, number>
 }
 
+/** Joins the lags of the topics that exist. The topics share the requests for their bounds. */
+async function lagsIn(
+  client: Client,
+  topics: ReadonlySet<string>,
+  lagsOf: (topic: string, bounds: Bounds) => Promise<PartitionLag[]>,
+): Promise<PartitionLag[]> {
+  const requests = new TopicRequests(client)
+  const lags = await mapInBatches(
+    [...topics],
+    (name) => name,
+    async (topic) => {
+      const bounds = await boundsOf(requests, topic)
+      return bounds === undefined ? [] : lagsOf(topic, bounds)
+    },
+  )
+  return lags.flat()
+}
+
 /**
  * Returns the start and end offsets of a topic's partitions, or undefined if the topic does not
  * exist.
  */
-async function boundsOf(client: Client, topic: string): Promise<Bounds | undefined> {
+async function boundsOf(requests: TopicRequests, topic: string): Promise<Bounds | undefined> {
   try {
-    client.invalidateTopic(topic)
-    const metadata = await client.topic(topic)
+    requests.client.invalidateTopic(topic)
+    const metadata = await requests.topic(topic)
     const indexes = metadata.partitions.map((one) => one.partitionIndex)
     const [starts, ends] = await Promise.all([
-      listOffsets(client, topic, indexes, EARLIEST),
-      listOffsets(client, topic, indexes, LATEST),
+      requests.partitionOffsets(topic, indexes, EARLIEST),
+      requests.partitionOffsets(topic, indexes, LATEST),
     ])
     return { metadata, starts, ends }
   } catch (error) {
@@ -260,10 +275,7 @@ async function progressOfShareGroup(
   const assigned = assignedTo(found)
   const topics = new Set([...(written?.keys() ?? []), ...assigned.map(({ topic }) => topic)])
   const ids = new Map<string, Uuid>()
-  const lagOf = async (topic: string): Promise<PartitionLag[]> => {
-    const bounds = await boundsOf(client, topic)
-    if (bounds === undefined) return []
-    const { metadata, starts, ends } = bounds
+  const lagOf = (topic: string, { metadata, starts, ends }: Bounds): Promise<PartitionLag[]> => {
     const { topicId } = metadata
     const readsAborted = seen.readsAborted(groupId)
     ids.set(topic, topicId)
@@ -285,12 +297,12 @@ async function progressOfShareGroup(
     })
     return readableLags(source, metadata, byOffsets, precision)
   }
-  const lags = await Promise.all(Array.from(topics, lagOf))
+  const lags = await lagsIn(client, topics, lagOf)
   const unread = members.flatMap((member) =>
     assignedTo({ members: [member] }).filter(({ topic, partition }) => {
       const topicId = ids.get(topic)
       return topicId !== undefined && !seen.reads(member.memberId, topicId, partition)
     }),
   )
-  return { isSharing: true, lags: lags.flat(), isAssigned: assigned.length > 0, unread }
+  return { isSharing: true, lags, isAssigned: assigned.length > 0, unread }
 }

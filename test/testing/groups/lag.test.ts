@@ -1,9 +1,19 @@
 // Lag counts the records that a group can still read, and a wait that times out explains why.
 import { Kafka, logLevel } from 'kafkajs'
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  expect,
+  onTestFinished,
+  test,
+  vi,
+} from 'vitest'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
-import { coordinatorOf } from '../../../src/client/index.ts'
+import { commitOffsets, coordinatorOf } from '../../../src/client/index.ts'
+import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import { startKafka, type TestKafka } from '../../../src/testing/index.ts'
 import { commitOffset } from '../commit-offset.ts'
 import { closeAll, connect } from '../hazards/clients.ts'
@@ -170,4 +180,16 @@ test('a timeout says that a group is rebalancing', async () => {
     'The consumer group joining is still rebalancing.',
   )
   await own.send(LeaveGroup, { groupId: 'joining', memberId } as never, { to, version: 2 })
+})
+
+test('counts the lag in more topics than a connection allows requests', async () => {
+  const names = Array.from({ length: 1100 }, (_, i) => `topic-${i}`)
+  const many = await startKafka({ topics: names })
+  onTestFinished(() => many.stop())
+  for (const name of [names[0], names.at(-1)]) await many.produce(name, 'a', 'b')
+  const own = fixtureOf(many).cluster.client()
+  await commitOffsets(own, 'billing', new Map(names.map((name) => [name, new Map([[0, 0]])])))
+  const send = vi.spyOn(own, 'send')
+  expect(await many.lag('billing', PATIENT)).toBe(4)
+  expect(send.mock.calls.length).toBeLessThan(30)
 })
