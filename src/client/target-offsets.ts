@@ -1,7 +1,7 @@
 // Computes the offsets that a consumer group would have after a reset, without changing anything.
-import type { Client } from './client.ts'
 import type { ResetTarget } from './reset-target.ts'
-import { EARLIEST, LATEST, listOffsets } from './consume.ts'
+import { EARLIEST, LATEST } from './topic-offsets.ts'
+import type { TopicRequests } from './topic-requests.ts'
 
 export interface TargetOffset {
   readonly partition: number
@@ -20,15 +20,15 @@ export interface TargetOffset {
  * offsets. Rejects with KafkaError, PeerError or ClientError.
  */
 export async function targetOffsets(
-  client: Client,
+  requests: TopicRequests,
   topic: string,
   partitions: readonly number[],
   { target, committed }: { target: ResetTarget; committed: ReadonlyMap<number, number> },
 ): Promise<TargetOffset[]> {
   const [starts, ends, atTime] = await Promise.all([
-    listOffsets(client, topic, partitions, EARLIEST),
-    listOffsets(client, topic, partitions, LATEST),
-    target.to === 'time' ? listOffsets(client, topic, partitions, target.time) : undefined,
+    requests.partitionOffsets(topic, partitions, EARLIEST),
+    requests.partitionOffsets(topic, partitions, LATEST),
+    target.to === 'time' ? requests.partitionOffsets(topic, partitions, target.time) : undefined,
   ])
   return partitions.map((partition) => {
     const start = starts.get(partition)!

@@ -55,3 +55,34 @@ test('kafka-delete-records sends one request, and prints each outcome in its pla
   ])
   expect(countsOf('Metadata', 'DeleteRecords')).toEqual([2, 1])
 })
+
+test('topics describe shares its requests between the topics', async () => {
+  await run(harness, 'topics alter t07 --config retention.ms=70000000')
+  requests = []
+  const { out } = await run(harness, 'topics describe')
+  const counts = Array.from(out.matchAll(/^(t\d+) .*\n(.*retention.*\n)?.*count (\d+)$/gm))
+  expect(counts.map(([, name, config, count]) => [name, config, Number(count)])).toEqual(
+    NAMES.map((name, i) => [name, i === 7 ? '  retention.ms=70000000\n' : undefined, i + 1]),
+  )
+  expect(countsOf('Metadata', 'ListOffsets', 'DescribeConfigs')).toEqual([1, 2, 1])
+})
+
+test('kafka-get-offsets sends one ListOffsets request', async () => {
+  expect(await runTool(harness, 'offsets')).toBe(
+    lines((name, i) => `${name}:0:${i + 1}\n${name}:1:0\n`),
+  )
+  expect(countsOf('ListOffsets')).toEqual([1])
+})
+
+test('both commands that reset a group share the lookups of its topics', async () => {
+  const topics = NAMES.map((name) => `--topic ${name}:0`).join(' ')
+  const { out } = await run(harness, `groups reset g ${topics} --to-latest --json`)
+  expect(JSON.parse(out).partitions.map(({ offset }) => offset)).toEqual(NAMES.map((_, i) => i + 1))
+  expect(countsOf('ListOffsets')).toEqual([2])
+  requests = []
+  const reset = 'groups --reset-offsets --group g --all-topics --shift-by -1 --dry-run --export'
+  const rows = (await runTool(harness, reset)).trim().split('\n')
+  expect(rows.toSorted()).toEqual(NAMES.map((name, i) => `${name},0,${i}`))
+  expect(countsOf('ListOffsets')).toEqual([2])
+  expect(countsOf('Metadata')[0]).toBeLessThan(5)
+})

@@ -9,6 +9,7 @@ import {
   alterShareGroupOffsets,
   targetOffsets,
 } from '../../client/index.ts'
+import { TopicRequests } from '../../client/topic-requests.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { OffsetChange, CommitResetRequest, ResetPlan, ResetRequest } from './contract.ts'
 import { fetchPositions } from './group-positions.ts'
@@ -30,7 +31,10 @@ export async function planReset(
   const committed = new Map(Array.from(places, ([partition, { offset }]) => [partition, offset]))
   const canMove = (partition: number): boolean => target.to !== 'shift' || committed.has(partition)
   const all = partitions.toSorted((one, other) => one - other)
-  const found = await targetOffsets(client, topic, all.filter(canMove), { target, committed })
+  const found = await targetOffsets(new TopicRequests(client), topic, all.filter(canMove), {
+    target,
+    committed,
+  })
   const changes = found.map(({ partition, offset: after, isClamped, start, end }): OffsetChange => {
     const change = { partition, before: committed.get(partition) ?? null, after, end }
     const position = { start: change.before!, lag: places.get(partition)?.lag ?? null }

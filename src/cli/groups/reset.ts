@@ -9,7 +9,9 @@ import {
   type ResetTarget,
   targetOffsets,
 } from '../../client/index.ts'
+import { mapInBatches } from '../../client/topic-batches.ts'
 import { byTopic } from '../../client/topic-partition.ts'
+import { TopicRequests } from '../../client/topic-requests.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { splitList } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -120,8 +122,8 @@ export async function planReset(
   }
   const scopes = topics.length > 0 ? topics : await defaultScopes(client, group, report)
   const old = byTopic(report?.partitions ?? [])
-  const changes: OffsetChange[] = []
-  for (const [topic, partitions] of await partitionsIn(client, scopes)) {
+  const requests = new TopicRequests(client)
+  const lookUp = async ([topic, partitions]: readonly [string, number[]]) => {
     const oldOffsets = new Map(old.get(topic)?.map(({ partition, offset }) => [partition, offset]))
     const committed = new Map(
       [...oldOffsets].flatMap(([at, offset]) => (offset === null ? [] : [[at, offset]])),
@@ -130,14 +132,23 @@ export async function planReset(
     const moved = partitions.filter(
       (partition) => target.to !== 'shift' || committed.has(partition),
     )
-    if (moved.length < partitions.length) {
-      const skipped = partitions.filter((partition) => !committed.has(partition)).join(',')
+    const found = await targetOffsets(requests, topic, moved, { target, committed })
+    const skipped =
+      moved.length < partitions.length ? partitions.filter((one) => !committed.has(one)) : []
+    return { topic, oldOffsets, found, skipped }
+  }
+  const selected = [...(await partitionsIn(client, scopes))]
+  const changes: OffsetChange[] = []
+  for (const { topic, oldOffsets, found, skipped } of await mapInBatches(
+    selected,
+    ([name]) => name,
+    lookUp,
+  )) {
+    if (skipped.length > 0) {
       context.error(
-        `Skipping ${topic}:${skipped}, where ${printable(group)} has no offset to shift.\n`,
+        `Skipping ${topic}:${skipped.join(',')}, where ${printable(group)} has no offset to shift.\n`,
       )
     }
-    if (moved.length === 0) continue
-    const found = await targetOffsets(client, topic, moved, { target, committed })
     const ofTopic = found.map(({ partition, offset, isClamped, start, end }) => {
       if (isClamped)
         context.error(`${topic}-${partition} has offsets ${start} to ${end}. Using ${offset}.\n`)

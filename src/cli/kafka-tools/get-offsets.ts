@@ -1,7 +1,9 @@
 // Implements kafka-get-offsets, which prints the earliest or latest offset of partitions, or their
 // offset at a given time.
 import { ownValue } from '../../../base/own-value.ts'
-import { listOffsets, type TopicMetadata } from '../../client/index.ts'
+import type { TopicMetadata } from '../../client/index.ts'
+import { mapInBatches } from '../../client/topic-batches.ts'
+import { TopicRequests } from '../../client/topic-requests.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
@@ -39,25 +41,31 @@ export async function getOffsets(context: CommandContext, options: ToolOptions):
   const isWanted = filterOf(options)
   return withToolClient(context, servers, async (client) => {
     const { topics } = await client.metadata(null)
-    const lines: string[] = []
-    let isAny = false
-    for (const topic of topics.toSorted((one, other) => (one.name! < other.name! ? -1 : 1))) {
-      if (options.has('exclude-internal-topics') && topic.isInternal) continue
-      const wanted = partitionsOf(topic).filter((partition) => isWanted(topic.name!, partition))
-      if (wanted.length === 0) continue
-      isAny = true
-      const offsets = await listOffsets(client, topic.name!, wanted, time)
-      for (const partition of wanted) {
-        const offset = offsets.get(partition)!
-        if (offset >= 0) lines.push(`${topic.name}:${partition}:${offset}\n`)
-      }
-    }
-    if (!isAny) {
+    const selected = topics
+      .filter(({ isInternal }) => !(options.has('exclude-internal-topics') && isInternal))
+      .map((topic) => {
+        const name = topic.name!
+        return { name, wanted: partitionsOf(topic).filter((one) => isWanted(name, one)) }
+      })
+      .filter(({ wanted }) => wanted.length > 0)
+      .sort((one, other) => (one.name < other.name ? -1 : 1))
+    if (selected.length === 0) {
       throw new ToolError(
         'Error occurred: Could not match any topic-partitions with the specified filters',
       )
     }
-    context.out(lines.join(''))
+    const requests = new TopicRequests(client)
+    const lines = await mapInBatches(
+      selected,
+      ({ name }) => name,
+      async ({ name, wanted }) => {
+        const offsets = await requests.partitionOffsets(name, wanted, time)
+        return wanted
+          .filter((partition) => offsets.get(partition)! >= 0)
+          .map((partition) => `${name}:${partition}:${offsets.get(partition)}\n`)
+      },
+    )
+    context.out(lines.flat().join(''))
     return 0
   })
 }

@@ -1,6 +1,5 @@
 // Computes the new offsets for --reset-offsets, for all group types, without committing them. If an
 // offset differs from the requested one, it prints the same warning as Apache Kafka's tools.
-import { pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
 import { defaultMessage, errors } from '../../../protocol/errors.ts'
 import {
@@ -10,6 +9,8 @@ import {
   type TargetOffset,
   targetOffsets,
 } from '../../client/index.ts'
+import { mapInBatches } from '../../client/topic-batches.ts'
+import { TopicRequests } from '../../client/topic-requests.ts'
 import { durationMs } from '../../../base/duration.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { javaError, JavaFailure } from './java-error.ts'
@@ -56,8 +57,13 @@ export function targetIn(options: ToolOptions): TargetName {
  */
 export async function partitionsOf(client: Client, words: readonly string[]): Promise<Scope> {
   const scope = new Map<string, number[]>()
-  for (const { topic, partitions } of words.map(partitionsNamed)) {
-    const named = partitions ?? [...(await leadersOf(client, topic)).keys()].sort((a, b) => a - b)
+  const wanted = words.map(partitionsNamed)
+  const leadersIn = await leadersOf(
+    client,
+    wanted.map(({ topic }) => topic),
+  )
+  for (const { topic, partitions } of wanted) {
+    const named = partitions ?? [...leadersIn(topic).keys()].sort((a, b) => a - b)
     scope.set(topic, [...new Set([...(scope.get(topic) ?? []), ...named])])
   }
   await checkPartitions(client, scope)
@@ -65,13 +71,20 @@ export async function partitionsOf(client: Client, words: readonly string[]): Pr
 }
 
 /**
- * Returns the leader of each partition, with -1 for no leader. Throws JavaFailure if the topic's
- * metadata has an error.
+ * Returns a function that gives the leader of each partition of one of the topics, with -1 for no
+ * leader. That function throws JavaFailure if the topic's metadata has an error.
  */
-async function leadersOf(client: Client, topic: string): Promise<Map<number, number>> {
-  const { errorCode, partitions } = (await client.metadata([topic])).topics[0]!
-  if (errorCode !== errors.NONE) throw new JavaFailure(defaultMessage(errorCode))
-  return new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]))
+async function leadersOf(
+  client: Client,
+  names: Iterable<string>,
+): Promise<(topic: string) => Map<number, number>> {
+  const { topics } = await client.metadata([...new Set(names)])
+  const byName = new Map(topics.map((topic) => [topic.name, topic]))
+  return (topic) => {
+    const { errorCode, partitions } = byName.get(topic)!
+    if (errorCode !== errors.NONE) throw new JavaFailure(defaultMessage(errorCode))
+    return new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]))
+  }
 }
 
 /**
@@ -81,8 +94,9 @@ async function leadersOf(client: Client, topic: string): Promise<Map<number, num
 async function checkPartitions(client: Client, scope: Scope): Promise<void> {
   const missing: string[] = []
   const offline: string[] = []
+  const leadersIn = await leadersOf(client, scope.keys())
   for (const [topic, partitions] of scope) {
-    const leaders = await leadersOf(client, topic)
+    const leaders = leadersIn(topic)
     for (const partition of partitions) {
       const leader = leaders.get(partition)
       if (leader === undefined) missing.push(`${topic}-${partition}`)
@@ -126,14 +140,14 @@ export async function newOffsets(
     target: lookupTargetOf(options, target, context.clock.now()),
     committed: new Map(),
   }
-  const found: (TargetOffset & { readonly topic: string })[] = []
-  for (const [topic, partitions] of scope) {
-    const ofTopic = await targetOffsets(client, topic, partitions, inLog)
-    pushAll(
-      found,
-      ofTopic.map((one) => ({ ...one, topic })),
-    )
-  }
+  const requests = new TopicRequests(client)
+  const byTopic = await mapInBatches(
+    [...scope],
+    ([topic]) => topic,
+    async ([topic, partitions]) =>
+      (await targetOffsets(requests, topic, partitions, inLog)).map((one) => ({ ...one, topic })),
+  )
+  const found = byTopic.flat()
   const offsets: GroupOffsets = new Map(Array.from(scope.keys(), (topic) => [topic, new Map()]))
   for (const position of inHashMapOrder(found, (each) =>
     partitionHash(each.topic, each.partition),
