@@ -10,6 +10,7 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 from samsa_kafka import Kafka, NewRecord, Record, SamsaError, WaitTimeout
+from samsa_kafka._control import ControlPort
 from support import PATIENCE, PYTEST, Consume, Project
 
 pytestmark = pytest.mark.samsa(topics={"orders": 1, "prices": 3})
@@ -80,6 +81,33 @@ def test_a_predicate_sees_records_that_arrive_later(kafka: Kafka) -> None:
         found = threads.submit(kafka.wait_for, "new", matches, timeout=PATIENCE)
         kafka.produce("new", "first")
         assert found.result().offset == 1
+
+
+def test_a_predicate_does_not_read_the_topic_again_for_each_record(
+    kafka: Kafka, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    kafka.create_topic("split", 2)
+    kafka.produce("split", "0", partition=1)
+    reads = []
+    send = ControlPort.send
+
+    def counting_send(port: ControlPort, method: str, path: str, *rest: Any, **named: Any) -> Any:
+        if method == "GET":
+            reads.append(path)
+        return send(port, method, path, *rest, **named)
+
+    sent = ["0"]
+
+    def matches(record: Record, so_far: list[Record]) -> bool:
+        if record.value == sent[-1] and len(sent) < 20:
+            sent.append(str(len(sent)))
+            kafka.produce("split", sent[-1], partition=0)
+        return len(so_far) == 20
+
+    monkeypatch.setattr(ControlPort, "send", counting_send)
+    # The records are sorted by partition, so the oldest one is the last.
+    assert kafka.wait_for("split", matches, timeout=PATIENCE).value == "0"
+    assert len(reads) == 1
 
 
 def test_a_predicate_finds_an_existing_record_without_any_time(kafka: Kafka) -> None:

@@ -15,6 +15,7 @@ __tracebackhide__ = True
 
 # A selector cannot wait much longer on every system.
 MAX_WAIT_SECONDS = 86_400
+MAX_READ_BYTES = 1024 * 1024
 
 
 class Connection:
@@ -27,16 +28,22 @@ class Connection:
     def fileno(self) -> int:
         return self._socket.fileno()
 
-    def send(self, method: str, target: str, headers: Mapping[str, str], body: bytes) -> None:
+    def send(
+        self, method: str, target: str, headers: Mapping[str, str], body: bytes, version: str
+    ) -> None:
         fields = {"Host": self._host, **headers, "Content-Length": len(body)}
         head = "".join(f"{name}: {value}\r\n" for name, value in fields.items())
-        self._socket.sendall(f"{method} {target} HTTP/1.1\r\n{head}\r\n".encode() + body)
+        self._socket.sendall(f"{method} {target} HTTP/{version}\r\n{head}\r\n".encode() + body)
 
     def receive(self, timeout_seconds: float) -> tuple[HTTPResponse, bytes]:
         reader: Any = _Reader(self._socket, timeout_seconds)
         with HTTPResponse(reader) as response:
             response.begin()
             return response, response.read()
+
+    def receive_available(self) -> bytes:
+        """Call it when the connection is readable. Returns no bytes at the end."""
+        return self._socket.recv(MAX_READ_BYTES)
 
     def close(self) -> None:
         self._socket.close()

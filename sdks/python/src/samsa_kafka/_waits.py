@@ -4,14 +4,14 @@ import contextlib
 import enum
 import inspect
 import selectors
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Generator, Mapping
 from datetime import date, datetime, time, timezone
 from decimal import Decimal
 from typing import Any, Final, TypeAlias
 from uuid import UUID
 
 from ._clusters import Lease
-from ._control import Fields, PendingResponse
+from ._control import Fields, LineStream, PendingResponse
 from ._duration import MAX_TIMEOUT_MS
 from ._errors import SamsaError, WaitTimeout
 from ._records import DECODE, Record, header_pairs, record_from_json
@@ -134,19 +134,34 @@ def wait_for_match(
         lines = lease.call("GET", f"{topic_path}/records", query={**_UNTRACED, **DECODE})
         return [record_from_json(each) for each in lines]
 
+    def growing_records(deadline: PendingResponse) -> Generator[list[Record], None, None]:
+        """Yields all records, sorted by partition and offset, whenever there are new ones."""
+        with wait_for_count(1, MAX_TIMEOUT_MS, _UNTRACED) as arrival:
+            if _is_first_to_respond(deadline, arrival):
+                return
+            arrival.read()
+        # The stream has no fixed order, but the first existing match must win.
+        records = read_records()
+        yield records
+        known = {(record.partition, record.offset): record for record in records}
+        query = {"follow": "true", **DECODE}
+        with contextlib.closing(lease.stream(f"{topic_path}/records", query)) as stream:
+            while not _is_first_to_respond(deadline, stream):
+                if (lines := stream.read()) is None:
+                    # The response to the deadline says why.
+                    return
+                arrived = {(one.partition, one.offset): one for one in map(record_from_json, lines)}
+                if any(known.get(place) != record for place, record in arrived.items()):
+                    known.update(arrived)
+                    yield [known[place] for place in sorted(known)]
+
     # A wait that cannot succeed is the deadline. The broker extends it while a hazard holds records
     # back, and writes its error message. A test's frozen clock does not affect it.
     with wait_for_count(_NEVER, timeout_ms, {"filter": predicate_text(matches)}) as deadline:
-        seen = 0
-        while True:
-            with wait_for_count(seen + 1, MAX_TIMEOUT_MS, _UNTRACED) as arrival:
-                if _is_first_to_respond(deadline, arrival):
-                    break
-                arrival.read()
-            records = read_records()
-            if (found := _find(records, matches, count)) is not None:
-                return found
-            seen = len(records)
+        with contextlib.closing(growing_records(deadline)) as states:
+            for records in states:
+                if (found := _find(records, matches, count)) is not None:
+                    return found
         try:
             deadline.read()
         except WaitTimeout as error:
@@ -162,7 +177,7 @@ def wait_for_match(
     raise timeout
 
 
-def _is_first_to_respond(deadline: PendingResponse, other: PendingResponse) -> bool:
+def _is_first_to_respond(deadline: PendingResponse, other: PendingResponse | LineStream) -> bool:
     with selectors.DefaultSelector() as selector:
         selector.register(deadline, selectors.EVENT_READ)
         selector.register(other, selectors.EVENT_READ)

@@ -128,6 +128,20 @@ final class ControlPort {
     return send("GET", path, null).lines().map(JsonObject::parse).toList();
   }
 
+  /** Opens a response that has one JSON object per line, and does not end. */
+  LineStream stream(String path) {
+    try {
+      HttpURLConnection connection = open("GET", path, Duration.ZERO);
+      int status = connection.getResponseCode();
+      if (status / 100 != 2) {
+        throw rejection(status, read(connection.getErrorStream()));
+      }
+      return new LineStream(connection);
+    } catch (IOException error) {
+      throw unreachable("GET", path, error);
+    }
+  }
+
   String post(String path, Object body) {
     return send("POST", path, body);
   }

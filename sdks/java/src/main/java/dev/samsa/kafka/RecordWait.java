@@ -1,15 +1,26 @@
 package dev.samsa.kafka;
 
+import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /** Waits until a topic's records satisfy a condition that is evaluated in this JVM. */
 final class RecordWait {
   /** A response that is this late shows that the broker extended the wait for a hazard. */
   private static final Duration EXTENSION_THRESHOLD = Duration.ofMillis(250);
+  private static final long POLL_INTERVAL_MS = 2;
+  private static final Comparator<KafkaRecord> BY_PARTITION_AND_OFFSET =
+      Comparator.comparingInt(KafkaRecord::partition).thenComparingLong(KafkaRecord::offset);
 
   private final ControlPort control;
   private final String topic;
@@ -31,25 +42,75 @@ final class RecordWait {
    */
   <T> T until(Function<List<KafkaRecord>, Optional<T>> result, String failure) {
     long deadline = System.nanoTime() + timeout.toNanos();
-    long lastExtension = deadline + ControlPort.RESPONSE_TIMEOUT.toNanos();
-    int seen = 0;
-    while (awaitCount(seen + 1, Duration.ofNanos(Math.max(0, deadline - System.nanoTime())))) {
+    Optional<T> found = Optional.empty();
+    if (awaitCount(1, timeout)) {
       long now = System.nanoTime();
-      List<KafkaRecord> records = read();
-      Optional<T> found = result.apply(records);
-      if (found.isPresent()) {
-        return found.get();
-      }
-      seen = records.size();
-      if (now - deadline > EXTENSION_THRESHOLD.toNanos() && now - lastExtension < 0) {
+      if (now - deadline > EXTENSION_THRESHOLD.toNanos()) {
         // The hazard has only just released the records, so more may follow.
         deadline = now + timeout.toNanos();
-      } else if (now - deadline > 0) {
-        break;
+      }
+      // The stream has no fixed order, but the first existing match must win.
+      List<KafkaRecord> existing = read();
+      found = result.apply(existing);
+      if (found.isEmpty() && now - deadline < 0) {
+        found = follow(existing, result, deadline);
       }
     }
-    return lastAttempt(result).orElseThrow(() -> new WaitTimeoutException(
+    return found.or(() -> lastAttempt(result)).orElseThrow(() -> new WaitTimeoutException(
         failure + " within " + timeout.toMillis() + " ms.\n" + explanation()));
+  }
+
+  /** Adds the records that arrive to the existing ones, until there is a result or a timeout. */
+  private <T> Optional<T> follow(
+      List<KafkaRecord> existing, Function<List<KafkaRecord>, Optional<T>> result, long deadline) {
+    // A wait that cannot succeed ends the stream. The broker extends it for a hazard.
+    Duration remaining = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
+    FutureTask<Boolean> end = new FutureTask<>(() -> awaitCount(Integer.MAX_VALUE, remaining));
+    Thread thread = new Thread(end, "samsa-deadline");
+    thread.setDaemon(true);
+    thread.start();
+    Map<KafkaRecord, KafkaRecord> known = new TreeMap<>(BY_PARTITION_AND_OFFSET);
+    existing.forEach(record -> known.put(record, record));
+    String path = TestKafka.topicPath(topic) + "/records?follow=true&decode=true";
+    try (LineStream stream = control.stream(path)) {
+      Optional<T> found = Optional.empty();
+      List<JsonObject> lines;
+      do {
+        lines = stream.poll();
+        boolean hasNew = false;
+        for (JsonObject line : lines) {
+          KafkaRecord record = new KafkaRecord(line);
+          hasNew |= !record.equals(known.put(record, record));
+        }
+        if (hasNew) {
+          found = result.apply(List.copyOf(known.values()));
+        }
+      } while (found.isEmpty() && !endsWithin(end, lines.isEmpty() ? POLL_INTERVAL_MS : 0));
+      return found;
+    } catch (IOException brokenOff) {
+      // The response to the wait says why.
+      endsWithin(end, Long.MAX_VALUE);
+      return Optional.empty();
+    } finally {
+      end.cancel(true);
+    }
+  }
+
+  /** Throws SamsaException if the wait has failed, or if this thread is interrupted. */
+  private boolean endsWithin(Future<?> wait, long timeoutMs) {
+    try {
+      wait.get(timeoutMs, TimeUnit.MILLISECONDS);
+      return true;
+    } catch (TimeoutException running) {
+      return false;
+    } catch (ExecutionException failure) {
+      throw failure.getCause() instanceof RuntimeException cause
+          ? cause
+          : new IllegalStateException(failure.getCause());
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new SamsaException("The wait for topic " + topic + " was interrupted.", interrupted);
+    }
   }
 
   /** Returns the broker's message for a timeout, without the sentence that names its timeout. */

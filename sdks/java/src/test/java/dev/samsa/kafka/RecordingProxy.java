@@ -60,9 +60,13 @@ final class RecordingProxy implements AutoCloseable {
         calls.add(exchange.getRequestMethod() + " " + exchange.getRequestURI().getRawPath());
       }
       try (var in = status < 300 ? connection.getInputStream() : connection.getErrorStream()) {
-        byte[] response = in.readAllBytes();
-        exchange.sendResponseHeaders(status, response.length == 0 ? -1 : response.length);
-        exchange.getResponseBody().write(response);
+        exchange.sendResponseHeaders(status, status == 204 ? -1 : 0);
+        // A response that follows a topic does not end.
+        byte[] buffer = new byte[8192];
+        for (int length = in.read(buffer); length > 0; length = in.read(buffer)) {
+          exchange.getResponseBody().write(buffer, 0, length);
+          exchange.getResponseBody().flush();
+        }
       }
     }
   }
