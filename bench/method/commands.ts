@@ -65,7 +65,7 @@ export async function timeProgram(
   program: string,
   words: readonly string[],
   inputFile?: string,
-): Promise<Pick<Run, 'output' | 'seconds' | 'cpuSeconds'>> {
+): Promise<Pick<Run, 'output' | 'seconds' | 'cpuSeconds'> & { readonly exitCode: number | null }> {
   const input = inputFile === undefined ? 'ignore' : openSync(inputFile, 'r')
   const startedAt = performance.now()
   const cpuBefore = cpuSecondsOfChildren()
@@ -76,7 +76,12 @@ export async function timeProgram(
   const seconds = (performance.now() - startedAt) / 1000
   if (input !== 'ignore') closeSync(input)
   const output = Buffer.concat(chunks).toString()
-  return { output, seconds, cpuSeconds: cpuSecondsOfChildren() - cpuBefore }
+  return {
+    output,
+    seconds,
+    cpuSeconds: cpuSecondsOfChildren() - cpuBefore,
+    exitCode: child.exitCode,
+  }
 }
 
 /**
