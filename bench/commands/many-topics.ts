@@ -52,7 +52,7 @@ async function runJobs(checkout: string): Promise<Runs> {
       'seed again': await samsa(seed),
       mirror: await samsa(mirror),
       'mirror again': await samsa(mirror),
-      export: await samsa(['export', exported]),
+      export: await samsa(['export', exported, '--max', `${recordsPerTopic}`]),
     }
     const check = (job: keyof Runs, expected: Record<string, unknown>): void => {
       const { output } = runs[job]
