@@ -121,6 +121,43 @@ export async function planReset(
     )
   }
   const scopes = topics.length > 0 ? topics : await defaultScopes(client, group, report)
+  const changes = await findChanges(context, client, { group, report, scopes, target })
+  if (changes.length === 0) throw new StartFailure(`Group ${group} has no offsets to shift.`)
+  if (target.to === 'shift') warnOfShift(context, report!, changes, target.by)
+  if (report === undefined) {
+    context.error(
+      `Group ${printable(group)} does not exist. The reset creates it as a consumer group.\n`,
+    )
+  }
+  const apply = async (): Promise<void> => {
+    if (dryRun) return
+    const offsets = Array.from(byTopic(changes), ([topic, rows]) => {
+      return [topic, new Map(rows.map(({ partition, offset }) => [partition, offset]))] as const
+    })
+    await (report?.type === 'share' ? alterShareGroupOffsets : commitOffsets)(
+      client,
+      group,
+      new Map(offsets),
+    ).catch((error: unknown) => {
+      throw hasMembers && error instanceof KafkaError ? inUse : error
+    })
+  }
+  return { report: { group, dryRun, partitions: changes }, apply }
+}
+
+interface ResetScope {
+  readonly group: string
+  readonly report: GroupReport | undefined
+  readonly scopes: readonly TopicScope[]
+  readonly target: ResetTarget
+}
+
+/** Looks up the new offsets, and warns of those that are skipped or moved into the log. */
+async function findChanges(
+  context: CommandContext,
+  client: Client,
+  { group, report, scopes, target }: ResetScope,
+): Promise<OffsetChange[]> {
   const old = byTopic(report?.partitions ?? [])
   const requests = new TopicRequests(client)
   const lookUp = async ([topic, partitions]: readonly [string, number[]]) => {
@@ -157,27 +194,7 @@ export async function planReset(
     })
     pushAll(changes, ofTopic)
   }
-  if (changes.length === 0) throw new StartFailure(`Group ${group} has no offsets to shift.`)
-  if (target.to === 'shift') warnOfShift(context, report!, changes, target.by)
-  if (report === undefined) {
-    context.error(
-      `Group ${printable(group)} does not exist. The reset creates it as a consumer group.\n`,
-    )
-  }
-  const apply = async (): Promise<void> => {
-    if (dryRun) return
-    const offsets = Array.from(byTopic(changes), ([topic, rows]) => {
-      return [topic, new Map(rows.map(({ partition, offset }) => [partition, offset]))] as const
-    })
-    await (report?.type === 'share' ? alterShareGroupOffsets : commitOffsets)(
-      client,
-      group,
-      new Map(offsets),
-    ).catch((error: unknown) => {
-      throw hasMembers && error instanceof KafkaError ? inUse : error
-    })
-  }
-  return { report: { group, dryRun, partitions: changes }, apply }
+  return changes
 }
 
 function warnOfShift(
