@@ -246,12 +246,21 @@ function respond(response: ServerResponse, result: unknown): void {
   response.end(`${JSON.stringify(result, jsonReplacer)}\n`)
 }
 
-async function respondWithLines(response: ServerResponse, { values }: Lines): Promise<void> {
+/** Lines are written once they reach this many characters, or at the end of their batch. */
+const WRITE_LENGTH = 64 * 1024
+
+async function respondWithLines(response: ServerResponse, { batches }: Lines): Promise<void> {
   response.writeHead(200, { ...HEADERS, 'content-type': 'application/x-ndjson' })
   response.flushHeaders()
-  for await (const value of values) {
-    if (response.destroyed) return
-    await writePart(response, `${JSON.stringify(value, jsonReplacer)}\n`)
+  for await (const values of batches) {
+    let text = ''
+    for (const [index, value] of values.entries()) {
+      if (response.destroyed) return
+      text += `${JSON.stringify(value, jsonReplacer)}\n`
+      if (text.length < WRITE_LENGTH && index < values.length - 1) continue
+      await writePart(response, text)
+      text = ''
+    }
   }
   response.end()
 }

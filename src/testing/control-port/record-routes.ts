@@ -9,16 +9,7 @@ import type { KafkaRecord } from '../records/record.ts'
 import { filterOfFields, filterOfSource } from '../trace/wait-filter.ts'
 import { newRecord, record, recordJson, recordsFrom } from './record-json.ts'
 import { fields, timeoutIn } from './request-fields.ts'
-import {
-  type ControlRequest,
-  count,
-  Lines,
-  object,
-  type Route,
-  text,
-  timeoutMs,
-  toAsyncIterable,
-} from './route.ts'
+import { type ControlRequest, count, Lines, object, type Route, text, timeoutMs } from './route.ts'
 
 const trace = { type: 'boolean', description: 'Set to false to leave this call out of a trace' }
 const decode = { type: 'boolean', description: 'Add decoded and decodedKey to returned records' }
@@ -46,7 +37,7 @@ export const recordRoutes: readonly Route[] = [
       if (query.get('follow') === 'true') return new Lines(followTopic(kafka, topic, query, signal))
       const isTraced = query.get('trace') !== 'false'
       const records = await fixtureOf(kafka).records.read(topic, isTraced)
-      return new Lines(toAsyncIterable(records.map((one) => recordJson(one, query))))
+      return new Lines([records.map((one) => recordJson(one, query))])
     },
   },
   {
@@ -104,10 +95,10 @@ async function* followTopic(
   topic: string,
   query: URLSearchParams,
   signal: AbortSignal,
-): AsyncGenerator {
+): AsyncGenerator<readonly unknown[]> {
   checkTopicName(topic)
   for await (const records of fixtureOf(kafka).records.reader.follow(topic, signal))
-    yield* records.map((one) => recordJson(one, query))
+    yield records.map((one) => recordJson(one, query))
 }
 
 function criteriaFrom({ body, bodyText }: ControlRequest): Readonly<Record<string, unknown>> {

@@ -1,6 +1,6 @@
 // The control port's routes that report what the broker has seen.
 import type { ApiName } from '../requests/request-log.ts'
-import { count, Lines, object, type Route, text, toAsyncIterable } from './route.ts'
+import { count, Lines, object, type Route, text } from './route.ts'
 import { FINDING_KINDS } from '../../../base/finding-kinds.ts'
 
 const finding = object(
@@ -39,7 +39,7 @@ export const reportRoutes: readonly Route[] = [
     run: (kafka, { query }) => {
       const api = query.get('api')
       const all = api === null ? kafka.requests() : kafka.requests(api as ApiName)
-      return new Lines(toAsyncIterable(all as readonly unknown[]))
+      return new Lines([all])
     },
   },
   {

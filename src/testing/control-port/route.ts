@@ -17,17 +17,15 @@ export interface ControlRequest {
   readonly origin: string
 }
 
-/** A response that streams each value as one line of JSON. */
+type Batches = Iterable<readonly unknown[]> | AsyncIterable<readonly unknown[]>
+
+/** A response that streams each value as one line of JSON. The values of a batch share writes. */
 export class Lines {
-  readonly values: AsyncIterable<unknown>
+  readonly batches: Batches
 
-  constructor(values: AsyncIterable<unknown>) {
-    this.values = values
+  constructor(batches: Batches) {
+    this.batches = batches
   }
-}
-
-export async function* toAsyncIterable(values: readonly unknown[]): AsyncGenerator {
-  yield* values
 }
 
 type Schema = Readonly<Record<string, unknown>>
