@@ -31,6 +31,9 @@ const NUMBER_WIDTH = 8
 
 const pattern = new RegExp(process.argv[2] ?? '')
 const checkout = process.env['BENCH_CHECKOUT'] ?? '.'
+// The broker runs in the background, so an interrupted run must still close its stage.
+const interruption = new AbortController()
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interruption.abort())
 
 console.log('Milliseconds of wall time, and of CPU time in the caller and in the broker.')
 printRow('', 'usual size', ['wall', 'caller', 'broker', '10x wall', 'caller', 'broker', 'growth'])
@@ -39,12 +42,14 @@ for (const suite of SUITES) {
   const large = await runSuite(suite, 10)
   for (const [name, result] of usual) printResults(name, result, large.get(name))
 }
+if (interruption.signal.aborted) process.exitCode = 1
 
 async function runSuite(suite: Suite, scale: number): Promise<Map<string, Result>> {
   const stage = await Stage.create(checkout, scale)
   const results = new Map<string, Result>()
   try {
     for (const { name, size, given, measure } of suite(stage)) {
+      if (interruption.signal.aborted) break
       if (!pattern.test(name) || (size === undefined && scale > 1)) continue
       await stage.prepare(given)
       const cost = await measure().catch((error: Error) => error)

@@ -77,10 +77,10 @@ export function processShapes(stage: Stage): Shape[] {
     cluster('status'),
     cluster('pause 3'),
     cluster('resume 3'),
-    cluster('restart 2'),
     cluster('add'),
-    cluster('stop 4'),
     cluster('kill 2'),
+    cluster('restart 2'),
+    cluster('stop 3'),
   ]
 }
 
