@@ -40,7 +40,7 @@ export class FrameSplitter {
   #largestFrameBytes = 0
   /** The end position of the frame that next() found, or -1 if there is none. */
   #foundEnd = -1
-  /** True from lendRoom() until the next chunk, while the socket may write to the receive buffer. */
+  /** True from lendRoom() until the next chunk, while the socket may write to `#held`. */
   #isLent = false
 
   /**

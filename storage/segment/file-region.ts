@@ -9,8 +9,8 @@ import type { FileHandle } from '../fs/fs.ts'
 export type RegionFile = Pick<FileHandle, 'path' | 'fd' | 'read' | 'readLater'>
 
 /**
- * The lowest position at which the file was truncated after the region was created, or Infinity if it was
- * not truncated. The file may now hold different batches from that position on.
+ * The lowest position at which the file was truncated after the region was created, or Infinity if
+ * it was not truncated. The file may now hold different batches from that position on.
  */
 export interface FileTruncation {
   position: number

@@ -155,8 +155,8 @@ export class Segment implements IndexOwner {
   }
 
   /**
-   * Returns bytes [position, position + length) as a region to read or send later. Release the lease
-   * afterwards. `isFinal` means that no truncation can remove the bytes.
+   * Returns bytes [position, position + length) as a region to read or send later. Release the
+   * lease afterwards. `isFinal` means that no truncation can remove the bytes.
    */
   region(position: number, length: number, isFinal: boolean): LeasedRegion {
     return this.#file.region(position, length, isFinal)
