@@ -1,6 +1,12 @@
 // Keeps records with schema IDs out of a copy that lacks their schemas. A local registry would give
 // those IDs to other schemas, and consumers would then decode the records wrongly.
-import { type BatchView, Codecs, decodeRecords } from '../../../protocol/records/index.ts'
+import {
+  type BatchView,
+  Codecs,
+  decodeRecord,
+  recordBytes,
+  RecordCursor,
+} from '../../../protocol/records/index.ts'
 import { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
 import { schemaHeader } from '../registry/serde/wire.ts'
 import type { Selection } from './selection.ts'
@@ -27,16 +33,23 @@ export class MissingSchemas {
     const evidence = this.#evidence.get(topic) ?? new SchemaEvidence()
     this.#evidence.set(topic, evidence)
     const batch = batches.find(({ isControl, recordCount }) => !isControl && recordCount > 0)
-    const records =
-      batch && decodeRecords(batch.buffer, this.#codecs, MAX_SAMPLE_BYTES, batch.start)
-    for (const record of Array.isArray(records) ? records : []) {
-      for (const part of ['key', 'value'] as const)
-        evidence.add(part, record[part], schemaHeader(record.headers, part))
-    }
+    if (batch !== undefined) this.#sample(batch, evidence)
     if (evidence.part === undefined) return undefined
     return (
       `its ${evidence.part}s have schema IDs, but the topic ${SCHEMAS_TOPIC} cannot be copied ` +
       `(${this.cause}). To copy the records without their schemas, ${SOURCE_REGISTRY}`
     )
+  }
+
+  /** Decodes one record at a time, because a batch can have tens of thousands. */
+  #sample(batch: BatchView, evidence: SchemaEvidence): void {
+    const bytes = recordBytes(batch, this.#codecs, MAX_SAMPLE_BYTES)
+    if (!ArrayBuffer.isView(bytes)) return
+    const cursor = new RecordCursor().at(bytes, 0, bytes.length, batch.recordCount)
+    while (cursor.next()) {
+      const { key, value, headers } = decodeRecord(batch, cursor)
+      evidence.add('key', key, schemaHeader(headers, 'key'))
+      evidence.add('value', value, schemaHeader(headers, 'value'))
+    }
   }
 }
