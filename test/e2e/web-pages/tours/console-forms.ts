@@ -102,7 +102,7 @@ async function changeTopic(visitor: Visitor, submit: Submit): Promise<void> {
   await choose(visitor, 'Add partitions')
   await dialog.getByLabel('Total partitions').fill('4')
   await submit('Add 3 partitions', 'addPartitions')
-  await page.getByText('3 records · 4 partitions').waitFor()
+  await page.getByText('4 records · 4 partitions').waitFor()
   await page.getByRole('link', { name: 'Settings' }).click()
   await visitor.button('Edit retention.ms')
   await dialog.getByLabel('Value').fill('7200000')

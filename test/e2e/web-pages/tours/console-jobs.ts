@@ -73,7 +73,7 @@ async function importAmbiguousTable(visitor: Visitor, kafka: Kafka): Promise<voi
   await chooseFile(visitor, 'prices.csv', 'tea,3\ncoffee,4\n')
   await dialog.getByLabel('Format').selectOption('table')
   await shows(dialog.getByRole('alert'), /No records were imported/)
-  await dialog.locator('p', { hasText: 'it with no header row' }).getByRole('button').click()
+  await dialog.locator('p', { hasText: 'the file with no header row' }).getByRole('button').click()
   await dialog.getByText(/^Options/).click()
   await dialog.getByLabel('Column names').fill('drink, price')
   await dialog.getByLabel('Column names').press('Enter')
