@@ -42,7 +42,7 @@ const ESCAPES = Array.from({ length: 0x80 }, (_, code) => {
 
 /**
  * Writes a record as one line of JSON, with its line break. Decoded JSON is inserted as text, so
- * that large numbers keep all their digits. Building strings instead would take three times as long.
+ * that large numbers keep all their digits. Building strings instead is much slower.
  */
 export function writeRecordJson(out: Writer, record: PrintableRecord): void {
   const { topic, partition, offset, timestamp, headers, decoded } = record

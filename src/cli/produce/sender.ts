@@ -3,6 +3,7 @@
 import type { Alarm } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
 import { errors } from '../../../protocol/errors.ts'
+import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { listOfNames } from '../../addons/record-files/entry.ts'
 import { timestampWarning } from '../../addons/record-files/fields.ts'
 import {
@@ -43,7 +44,7 @@ const MAX_REPORTED_LINES = 10
 const PROGRESS_INTERVAL_MS = 5000
 /** A wait without any result or error is reported after this time. */
 const SILENCE_MS = 5000
-const NO_HEADERS: readonly never[] = []
+const NO_HEADERS: readonly RecordHeader[] = []
 
 interface SenderOptions extends Omit<ProducerOptions, 'client' | 'onRetriableError'> {
   /**
