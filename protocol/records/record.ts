@@ -367,5 +367,6 @@ function shortWidth(value: number): number {
  * unchanged.
  */
 export function addTimestamp(base: number, delta: number): number {
-  return Number.isFinite(base) ? base + delta : base
+  // With a sum in both cases, V8 does not allocate the result.
+  return base + (Number.isFinite(base) ? delta : 0)
 }

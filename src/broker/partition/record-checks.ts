@@ -33,20 +33,18 @@ export class RecordChecks {
   readonly #settings: PartitionSettings
   readonly #minAllowedTimestamp: number
   readonly #maxAllowedTimestamp: number
+  /** The timestamp of all records if the batch is marked as LogAppendTime. */
   readonly #baseTimestamp: number
-  /**
-   * The timestamp of all records if the batch is marked as LogAppendTime. Producers are not
-   * supposed to set that timestamp type.
-   */
-  readonly #appendTime: number | undefined
+  /** Producers are not supposed to set that timestamp type. */
+  readonly #isLogAppendTime: boolean
   readonly #maxRecordBytes: number
 
   constructor(batch: BatchView, settings: PartitionSettings, now: number) {
     this.#settings = settings
     this.#minAllowedTimestamp = now - settings.timestampBeforeMaxMs
     this.#maxAllowedTimestamp = now + settings.timestampAfterMaxMs
-    this.#baseTimestamp = batch.baseTimestamp
-    this.#appendTime = batch.isLogAppendTime ? batch.maxTimestamp : undefined
+    this.#isLogAppendTime = batch.isLogAppendTime
+    this.#baseTimestamp = batch.isLogAppendTime ? batch.maxTimestamp : batch.baseTimestamp
     this.#maxRecordBytes =
       batch.codec === 0 ? MAX_RECORD_BYTES : settings.decompressedRecordMaxBytes
   }
@@ -57,9 +55,8 @@ export class RecordChecks {
     const oldest = this.#minAllowedTimestamp
     const newest = this.#maxAllowedTimestamp
     const base = this.#baseTimestamp
-    const appendTime = this.#appendTime
     const maxRecordBytes = this.#maxRecordBytes
-    const wrongKind = appendTime !== undefined
+    const wrongKind = this.#isLogAppendTime
     let { maxTimestamp, hasGaps, scannedBytes } = this
     while (cursor.next()) {
       if (cursor.sizeInBytes > maxRecordBytes && bodyBytes(cursor) > maxRecordBytes) {
@@ -67,7 +64,7 @@ export class RecordChecks {
         return
       }
       scannedBytes += cursor.sizeInBytes
-      const timestamp = appendTime ?? addTimestamp(base, cursor.timestampDelta)
+      const timestamp = addTimestamp(base, wrongKind ? 0 : cursor.timestampDelta)
       if (timestamp > maxTimestamp) maxTimestamp = timestamp
       if (cursor.offsetDelta !== cursor.index) hasGaps = true
       const checked = !logAppendTime && timestamp !== -1
