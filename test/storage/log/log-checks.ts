@@ -208,18 +208,25 @@ export function basesLeft(log: Log, model: LogModel): Set<number> {
 export interface HeldRead {
   readonly slice: LogSlice
   readonly bytes: Buffer
+  readonly hasFileBudget: boolean
 }
 
-export function hold(log: Log, offset: number): HeldRead | undefined {
+export function hold(log: Log, offset: number, hasFileBudget: boolean): HeldRead | undefined {
   const now = log.read(offset, 5000, { minOneMessage: true })
   if (now === 'OFFSET_OUT_OF_RANGE') return undefined
   const bytes = collect(now)
   const slice = log.read(offset, 5000, { minOneMessage: true })
-  return slice === 'OFFSET_OUT_OF_RANGE' ? undefined : { slice, bytes }
+  return slice === 'OFFSET_OUT_OF_RANGE' ? undefined : { slice, bytes, hasFileBudget }
 }
 
-export function checkHeld({ slice, bytes }: HeldRead): void {
-  claim(collect(slice).equals(bytes), () => 'the bytes of a read in flight changed')
+/** At its budget of open files, a log may close a deleted segment's file. The read then fails. */
+export function checkHeld({ slice, bytes, hasFileBudget }: HeldRead): void {
+  try {
+    claim(collect(slice).equals(bytes), () => 'the bytes of a read in flight changed')
+  } catch (error) {
+    if (!hasFileBudget || !/was closed before its records were sent/.test(error.message))
+      throw error
+  }
 }
 
 function isSame(batch: BatchView, expected: ModelBatch): boolean {

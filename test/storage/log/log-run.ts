@@ -61,6 +61,7 @@ export class LogRun {
   readonly kit: LogKit
   readonly model = new LogModel()
   #files: FaultyFileSystem
+  #openFiles = Infinity
   #clock: LifeClock
   /** The recovery point and log start offset in the log directory's checkpoint files. */
   #checkpoint = 0
@@ -217,7 +218,7 @@ export class LogRun {
     if (this.#held.length >= 3) return
     const offset = Math.max(this.model.start, drawnOffset(this.random, this.model))
     this.#look(() => {
-      const held = checks.hold(this.kit.log, offset)
+      const held = checks.hold(this.kit.log, offset, this.#openFiles < Infinity)
       if (held !== undefined) this.#held.push(held)
     })
   }
@@ -484,7 +485,7 @@ export class LogRun {
 
   /** Sometimes sets low limits for open files and index memory, which the log must cope with. */
   #drawnShared(): LogShared {
-    const openFiles = drawn(this.random, Infinity, Infinity, 2)
+    const openFiles = (this.#openFiles = drawn(this.random, Infinity, Infinity, 2))
     const indexBytes = drawn(this.random, Infinity, Infinity, 300)
     return logShared(this.#files, { openFiles, indexBytes })
   }
