@@ -78,7 +78,6 @@ async function compareHeaders(): Promise<void> {
   await compare(`consume, ${HEADERS} headers`, {
     samsa: () => checked(readWithSamsa('headers'), isSame),
     'no headers': () => checked(readWithSamsa('keys'), isSame),
-    kcat: () => checked(readWithKcat('headers'), isSame),
   })
 }
 
