@@ -6,7 +6,7 @@ import { join } from '../fs/path.ts'
 import { type VisitBatch, scanBatches, scanHeaders } from './batch-scan.ts'
 import { FileLease, type LeasedFile } from './file-lease.ts'
 import { FileRegion } from './file-region.ts'
-import type { FileOwner, SharedFile } from './open-files.ts'
+import type { FileOwner, KeptFileOwner, SharedFile } from './open-files.ts'
 import type { LogContext } from './log-context.ts'
 import { asError, LogDamage } from './log-failure.ts'
 import { LOG_SUFFIX, segmentFileName } from './segment-file.ts'
@@ -21,7 +21,7 @@ const SCAN_WINDOW_BYTES = 64 * 1024
 /** Marks a file whose length is not synced, so a power loss could bring truncated bytes back. */
 const LENGTH_UNSYNCED = -1
 
-export class LogFile implements FileOwner, LeasedFile {
+export class LogFile implements FileOwner, KeptFileOwner, LeasedFile {
   /** Appended to the normal file name while a compaction or swap is incomplete. */
   nameSuffix: string
   /** Bytes in the file. */
@@ -69,9 +69,6 @@ export class LogFile implements FileOwner, LeasedFile {
   get hasUnsyncedBytes(): boolean {
     return this.#synced !== this.written
   }
-  get isCostlyToClose(): boolean {
-    return this.hasUnsyncedBytes || this.#isClosed
-  }
   get isPreallocated(): boolean {
     return this.#isPreallocated
   }
@@ -95,7 +92,6 @@ export class LogFile implements FileOwner, LeasedFile {
         code: 'EIO',
       })
     }
-    this.#file.used = true
     return this.#file
   }
 
@@ -212,10 +208,15 @@ export class LogFile implements FileOwner, LeasedFile {
   /** Discards the bytes from `position` on. `truncate` then removes them from the file. */
   discardFrom(position: number): void {
     this.#truncations++
-    for (const { cut } of this.#leases ?? []) cut.position = Math.min(cut.position, position)
+    this.cutLeases(position)
+    this.#context.files.cutKeptLeases(this.path, position)
     this.written = position
     this.#synced = LENGTH_UNSYNCED
     this.#isPreallocated = false
+  }
+
+  cutLeases(position: number): void {
+    for (const { cut } of this.#leases ?? []) cut.position = Math.min(cut.position, position)
   }
 
   /** Removes any bytes after the written end. */
@@ -263,7 +264,7 @@ export class LogFile implements FileOwner, LeasedFile {
 
   /**
    * Closes the file permanently. Call this while `path` still names the file. Leases keep it open
-   * until they are released, or until the budget of open files has nothing cheaper to close.
+   * until they are released, or until the budget of open files has nothing else to close.
    */
   close(): void {
     try {
@@ -273,6 +274,7 @@ export class LogFile implements FileOwner, LeasedFile {
     }
     this.#isClosed = true
     this.#closeUnlessLeased()
+    if (this.#file !== undefined) this.#context.files.keep(this.#file, this)
   }
 
   #isLeased(): boolean {

@@ -3,7 +3,7 @@
 // read, write or fsync runs. Background reads for responses take turns, so that they hold at most
 // half of the budget. A response that waits for its client holds no file (file-lease.ts).
 //
-// Files with unsynced bytes are closed last, and without an fsync. The segment still counts those
+// Files with unsynced bytes are closed late, and without an fsync. The segment still counts those
 // bytes as unsynced, and the next fsync uses a new descriptor for the same file, which POSIX
 // allows. A write-back error in between is reported to that fsync (on Linux 4.17 and later, while
 // the inode is in memory). PostgreSQL relies on the same behaviour. An fsync before closing would
@@ -27,6 +27,8 @@ export class OpenFiles {
   readonly fs: FileSystem
   readonly budget: number
   readonly #files = new SecondChance<SharedFile>()
+  /** The files of closed segments that still have leases, oldest first. They cannot be reopened. */
+  readonly #kept = new Map<SharedFile, KeptFileOwner>()
   #runningReads = 0
   /** A connection reads one piece at a time, so the limit on connections bounds this queue. */
   readonly #queuedReads: (() => void)[] = []
@@ -38,11 +40,11 @@ export class OpenFiles {
 
   /** The number of open files, including those of deleted segments that still have leases. */
   get size(): number {
-    return this.#files.size
+    return this.#files.size + this.#kept.size
   }
 
   open(path: string, mode: 'create' | 'read-write', owner: FileOwner): SharedFile {
-    if (this.#files.size >= this.budget) this.#evict()
+    if (this.size >= this.budget) this.#evict()
     const file = new SharedFile(this.fs.open(path, mode), owner)
     this.#files.add(file)
     return file
@@ -51,7 +53,19 @@ export class OpenFiles {
   /** Releases the owner's reference. Reads in flight keep the file open. */
   close(file: SharedFile): void {
     this.#files.delete(file)
+    this.#kept.delete(file)
     file.release()
+  }
+
+  /** Keeps the file of a closed segment open for its leases, while any other file can be closed. */
+  keep(file: SharedFile, owner: KeptFileOwner): void {
+    this.#files.delete(file)
+    this.#kept.set(file, owner)
+  }
+
+  /** Reports a truncation to the leases from before the file's log was closed and reopened. */
+  cutKeptLeases(path: string, position: number): void {
+    for (const owner of this.#kept.values()) if (owner.path === path) owner.cutLeases(position)
   }
 
   /** Starts a background read now, or when it is its turn. Call `readEnded` once after the read. */
@@ -72,17 +86,28 @@ export class OpenFiles {
 
   /** Closes some files. Returns false if none can be closed. */
   #evict(): boolean {
-    const { size } = this.#files
-    return (
-      this.#files.evict(Math.max(size - this.budget + 1, Math.ceil(size / EVICTION_DIVISOR))) > 0
-    )
+    const needed = Math.max(1, this.size - this.budget + 1)
+    let closed = this.#files.evict(Math.max(needed, Math.ceil(this.size / EVICTION_DIVISOR)))
+    for (const file of this.#kept.keys()) {
+      if (closed >= needed) break
+      if (!file.evict(true)) continue
+      this.#kept.delete(file)
+      closed++
+    }
+    return closed > 0
   }
+}
+
+export interface KeptFileOwner {
+  readonly path: string
+  /** Makes the leases fail for the bytes from `position` on. */
+  cutLeases(position: number): void
 }
 
 /** Holds one of the references to a file. */
 export interface FileOwner {
-  /** True if the file has unsynced bytes, or cannot be reopened because its segment is closed. */
-  readonly isCostlyToClose: boolean
+  /** True if a power loss could lose bytes of the file. */
+  readonly hasUnsyncedBytes: boolean
   /**
    * Called when the file was closed by an eviction, or when closing it failed. `error` is the error
    * that the close threw, if any. The owner reopens an evicted file on its next use.
@@ -121,11 +146,11 @@ export class SharedFile implements Evictable {
   }
 
   /**
-   * Closes the file and returns true, unless a read, write or fsync is using it. A file that is
-   * costly to close is closed only if `force` is set.
+   * Closes the file and returns true, unless a read, write or fsync is using it. A file with
+   * unsynced bytes is closed only if `force` is set.
    */
   evict(force: boolean): boolean {
-    if (this.#references > 1 || (this.#owner.isCostlyToClose && !force)) return false
+    if (this.#references > 1 || (this.#owner.hasUnsyncedBytes && !force)) return false
     this.#references = 0
     this.#owner.fileClosed(this.#close())
     return true

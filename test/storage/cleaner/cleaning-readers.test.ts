@@ -30,7 +30,7 @@ function gaps(): CleanerKit {
 
 /** Opens other files, which evicts every segment file that can be reopened. */
 function closeIdleFiles({ files }: LogShared): void {
-  const owner = { isCostlyToClose: false, fileClosed: () => undefined }
+  const owner = { hasUnsyncedBytes: false, fileClosed: () => undefined }
   for (let i = 0; i < 3 * files.budget; i++) files.open('/logs/other', 'create', owner)
 }
 

@@ -347,3 +347,27 @@ test('closes deleted segments even if renaming one of them fails', () => {
   shelf.clock.settle()
   expect(shelf.openLogFiles()).toEqual([])
 })
+
+test('closes unsynced files, which can be reopened, before the file of a deleted segment', () => {
+  const shelf = new Shelf(10)
+  while (shelf.logs[0]!.segments().length < 2) shelf.append(0)
+  shelf.restart()
+  const held = shelf.read(0, 0)
+  expect(shelf.logs[0]!.deleteRecordsBefore(shelf.logs[0]!.logEndOffset)).toBeUndefined()
+  for (let i = 1; i < 10; i++) shelf.append(i)
+  expect(shelf.shared.files.size).toBeLessThanOrEqual(BUDGET)
+  expect(firstOffset(held)).toBe(0)
+})
+
+test('a slice fails if its log is reopened and then truncated', () => {
+  const shelf = new Shelf(1)
+  for (let i = 0; i < 3; i++) shelf.append(0)
+  shelf.restart()
+  const kept = shelf.read(0, 0)
+  const replaced = shelf.read(0, 1)
+  shelf.restart()
+  expect(shelf.logs[0]!.truncateTo(1)).toBeUndefined()
+  shelf.append(0)
+  expect(firstOffset(kept)).toBe(0)
+  expect(() => collect(replaced)).toThrow('EIO')
+})
