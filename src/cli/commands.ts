@@ -47,11 +47,14 @@ export const COMMANDS: readonly Command[] = [
     group: 'broker',
     summary: 'Start a broker, in the foreground or with --detach',
     run: async (context, words) => {
-      const [{ start }, { startBroker }] = await Promise.all([
+      const [{ start }, { startBroker }, { tcpNetwork }] = await Promise.all([
         import('./start/command.ts'),
         import('../broker/local-broker.ts'),
+        import('../net/tcp-network.ts'),
       ])
-      return start(context, words, startBroker)
+      return start(context, words, (options) =>
+        startBroker(options, tcpNetwork({ reading: 'in-place' })),
+      )
     },
     declaration: async () => (await import('./start/command.ts')).startDeclaration,
   },

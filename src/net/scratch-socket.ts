@@ -1,6 +1,6 @@
 // Reads all connections into one shared scratch buffer. This takes 40 % less CPU than the 'data'
 // event, and an idle connection holds no buffer. libuv reads and calls back synchronously, so one
-// buffer is enough for the process. The rest of a large frame is read straight into its own buffer.
+// buffer is enough for the process. The rest of a large frame can be read into its own buffer.
 //
 // Node offers this (`onread`) only for outgoing sockets. For an accepted socket, the handle is
 // moved to a new net.Socket. `_handle` and the `handle` option are undocumented, so only this file
@@ -23,7 +23,11 @@ export interface ScratchReader {
 
 export interface ChunkReceiver {
   receive(chunk: Buffer): void
-  /** Returns the buffer for the next read, or undefined to use the scratch buffer. */
+  /**
+   * Returns the buffer for the next read, or undefined to use the scratch buffer. If any
+   * `process.nextTick` callback throws right after a read, libuv misses the change and keeps writing
+   * to the previous buffer. A process that may survive that must always get undefined.
+   */
   lendRoom(): Buffer | undefined
 }
 

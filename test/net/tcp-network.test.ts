@@ -1,7 +1,7 @@
 // Tests behavior that is specific to real loopback sockets, and a listener end to end.
 import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { Deadlines } from '../../base/deadlines.ts'
@@ -35,7 +35,9 @@ function hash(bytes: Buffer): string {
   return createHash('sha256').update(bytes).digest('hex')
 }
 
-describe.each(['scratch', 'data'] as const)('a TCP listener in %s read mode', (reading) => {
+const READ_MODES = ['in-place', 'scratch', 'data'] as const
+
+describe.each(READ_MODES)('a TCP listener in %s read mode', (reading) => {
   async function serve(park: (respond: () => void) => void) {
     const clock = systemClock()
     const deadlines = new Deadlines(clock)
@@ -110,7 +112,7 @@ describe.each(['scratch', 'data'] as const)('a TCP listener in %s read mode', (r
     await listener.close()
   })
 
-  test.runIf(reading === 'scratch')('reads large requests without copying them', async () => {
+  test.runIf(reading === 'in-place')('reads large requests without copying them', async () => {
     const { listener } = await serve(() => undefined)
     const client = connect(listener.address().port, '127.0.0.1')
     const sent = request(3, pattern(500_000).toString('hex'))
@@ -131,6 +133,31 @@ describe.each(['scratch', 'data'] as const)('a TCP listener in %s read mode', (r
     const copied = offered.filter(({ buffer }) => buffer.byteLength < sent.length)
     expect(Buffer.concat(offered).length).toBe(sent.length)
     expect(Buffer.concat(copied).length).toBeLessThanOrEqual(16 * 1024)
+    client.destroy()
+    await listener.close()
+  })
+
+  test.runIf(reading !== 'in-place')('keeps large requests intact if its host throws', async () => {
+    const { listener } = await serve((fill) => {
+      setImmediate(fill)
+      process.nextTick(() => {
+        throw new Error('a bug in the host')
+      })
+    })
+    const caught: Error[] = []
+    process.setUncaughtExceptionCaptureCallback((error) => caught.push(error))
+    onTestFinished(() => process.setUncaughtExceptionCaptureCallback(null))
+    const client = connect(listener.address().port, '127.0.0.1')
+    const chunks = client[Symbol.asyncIterator]()
+    for (const bytes of [500_000, 400_000, 300_000]) {
+      const sent = request(3, `park${pattern(bytes).toString('hex')}`)
+      client.write(sent)
+      let received = Buffer.alloc(0)
+      while (received.length < sent.length)
+        received = Buffer.concat([received, (await chunks.next()).value as Buffer])
+      expect(hash(received)).toBe(hash(sent))
+    }
+    expect(caught).toHaveLength(3)
     client.destroy()
     await listener.close()
   })
