@@ -47,14 +47,11 @@ export const COMMANDS: readonly Command[] = [
     group: 'broker',
     summary: 'Start a broker, in the foreground or with --detach',
     run: async (context, words) => {
-      const [{ start }, { startBroker }, { tcpNetwork }] = await Promise.all([
+      const [{ start }, { startBroker }] = await Promise.all([
         import('./start/command.ts'),
         import('../broker/local-broker.ts'),
-        import('../net/tcp-network.ts'),
       ])
-      return start(context, words, (options) =>
-        startBroker(options, tcpNetwork({ reading: 'in-place' })),
-      )
+      return start(context, words, startBroker)
     },
     declaration: async () => (await import('./start/command.ts')).startDeclaration,
   },

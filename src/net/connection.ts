@@ -264,10 +264,6 @@ export class Connection implements SocketEvents, BudgetHolder {
     }
   }
 
-  lendRoom(): Buffer | undefined {
-    return this.#state === 'open' ? this.#splitter.lendRoom() : undefined
-  }
-
   drained(): void {
     try {
       this.#startRequests()

@@ -1,8 +1,8 @@
 // Splits the byte stream of one connection into length-prefixed frames. Each chunk from the socket
 // is only borrowed, because the caller reuses its memory. A frame that is complete within a chunk
 // is returned as a view of that chunk. Other frames are collected in a receive buffer that grows
-// with the bytes actually received, so the announced length serves only as a limit. The socket may
-// read a large frame straight into that buffer. Bytes are never dropped or reordered.
+// with the bytes actually received, so the announced length serves only as a limit. Bytes are never
+// dropped or reordered.
 import { assert } from '../../base/assert.ts'
 import type { BufferPool } from './buffer-pool.ts'
 
@@ -13,8 +13,6 @@ const PREFIX = 4
  * up to this limit.
  */
 const MAX_PREALLOCATED_BYTES = 2 * 1024 * 1024
-/** Smaller frames are cheaper to copy than to read one by one. */
-const IN_PLACE_FROM_BYTES = 256 * 1024
 
 export type SplitResult = 'frame' | 'more' | 'rejected'
 
@@ -40,8 +38,6 @@ export class FrameSplitter {
   #largestFrameBytes = 0
   /** The end position of the frame that next() found, or -1 if there is none. */
   #foundEnd = -1
-  /** True from lendRoom() until the next chunk, while the socket may write to `#held`. */
-  #isLent = false
 
   /**
    * Without a pool, each receive buffer is allocated once at the announced length. That suits a
@@ -58,26 +54,8 @@ export class FrameSplitter {
       this.#chunkFrom === this.#chunk.length,
       'keep() must be called before the next chunk is offered',
     )
-    if (this.#isLent && chunk.buffer === this.#held!.buffer) this.#heldTo += chunk.length
-    else {
-      this.#chunk = chunk
-      this.#chunkFrom = 0
-    }
-    this.#isLent = false
-  }
-
-  /**
-   * Returns the part of the receive buffer in which a large, incomplete frame continues, or
-   * undefined if there is none. The next chunk may be read into its start, which saves the copy.
-   */
-  lendRoom(): Buffer | undefined {
-    const held = this.#held
-    if (held === null || this.heldBytes() < PREFIX) return undefined
-    const length = held.readInt32BE(this.#heldFrom)
-    const end = Math.min(held.length, this.#heldFrom + PREFIX + length)
-    if (length < IN_PLACE_FROM_BYTES || end <= this.#heldTo) return undefined
-    this.#isLent = true
-    return held.subarray(this.#heldTo, end)
+    this.#chunk = chunk
+    this.#chunkFrom = 0
   }
 
   /**
@@ -233,9 +211,7 @@ export class FrameSplitter {
   }
 
   #releaseHeld(): void {
-    // A buffer that the socket may still write to is left to the garbage collector.
-    if (this.#held !== null && !this.#isLent) this.#pool?.release(this.#held)
-    this.#isLent = false
+    if (this.#held !== null) this.#pool?.release(this.#held)
     this.#held = null
     this.#heldFrom = 0
     this.#heldTo = 0

@@ -149,10 +149,6 @@ class DeferredEvents implements SocketEvents {
     this.receiver?.bytes(chunk)
   }
 
-  lendRoom(): Buffer | undefined {
-    return this.receiver?.lendRoom?.()
-  }
-
   drained(): void {
     this.receiver?.drained()
   }

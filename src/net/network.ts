@@ -50,11 +50,6 @@ export interface SocketEvents {
   /** `chunk` is valid only during the call. Copy any bytes that are needed later. */
   bytes(chunk: Buffer): void
   /**
-   * Returns memory into whose start the socket may read the next chunk, or undefined. The socket
-   * may write to it until the next call of `bytes`, and also after it was told to end.
-   */
-  lendRoom?(): Buffer | undefined
-  /**
    * Called when all data from send() has been passed to the operating system, if some of it had to
    * be queued.
    */

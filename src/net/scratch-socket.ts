@@ -1,6 +1,6 @@
 // Reads all connections into one shared scratch buffer. This takes 40 % less CPU than the 'data'
 // event, and an idle connection holds no buffer. libuv reads and calls back synchronously, so one
-// buffer is enough for the process. The rest of a large frame can be read into its own buffer.
+// buffer is enough for the process.
 //
 // Node offers this (`onread`) only for outgoing sockets. For an accepted socket, the handle is
 // moved to a new net.Socket. `_handle` and the `handle` option are undocumented, so only this file
@@ -9,11 +9,6 @@
 import { type Server, Socket } from 'node:net'
 
 export const SCRATCH_BYTES = 256 * 1024
-/**
- * The size of the read that follows a large frame. The next frame is probably large too, and the
- * part of it that arrives in the scratch buffer must be copied.
- */
-const AFTER_LARGE_FRAME_BYTES = 16 * 1024
 
 export interface ScratchReader {
   readonly scratch: Buffer
@@ -21,44 +16,25 @@ export interface ScratchReader {
   onBytes(length: number): void
 }
 
-export interface ChunkReceiver {
-  receive(chunk: Buffer): void
-  /**
-   * Returns the buffer for the next read, or undefined to use the scratch buffer. If any
-   * `process.nextTick` callback throws right after a read, libuv misses the change and keeps writing
-   * to the previous buffer. A process that may survive that must always get undefined.
-   */
-  lendRoom(): Buffer | undefined
-}
-
 /**
  * Moves the connection to a new socket that reads into the scratch buffer once it is resumed.
  * `accepted` must have been paused since it was accepted, and must not be used again. Returns
  * undefined if this version of Node does not support it.
  */
-export function moveToScratch(
-  accepted: Socket,
-  scratch: Buffer,
-  receiver: ChunkReceiver,
-): Socket | undefined {
+export function moveToScratch(accepted: Socket, reader: ScratchReader): Socket | undefined {
   const donor = accepted as Socket & { _handle?: { readStart?: unknown } | null }
   const handle = donor._handle
   if (!handle || typeof handle.readStart !== 'function') return undefined
   donor._handle = null
-  let next = scratch
   const moved = new Socket({
     handle,
     allowHalfOpen: true,
     // Without this option, the socket would start reading immediately.
     pauseOnCreate: true,
     onread: {
-      // Node asks for the next buffer after each read.
-      buffer: () => next,
-      callback: (length: number, buffer: Buffer) => {
-        receiver.receive(buffer.subarray(0, length))
-        const wasLent = buffer.buffer !== scratch.buffer
-        next =
-          receiver.lendRoom() ?? (wasLent ? scratch.subarray(0, AFTER_LARGE_FRAME_BYTES) : scratch)
+      buffer: reader.scratch,
+      callback: (length: number) => {
+        reader.onBytes(length)
         return true
       },
     },

@@ -86,10 +86,6 @@ export class RoutedConnection implements SocketEvents {
     this.#broker?.bytes(chunk)
   }
 
-  lendRoom(): Buffer | undefined {
-    return this.#broker?.lendRoom?.()
-  }
-
   drained(): void {
     this.#broker?.drained()
   }

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { randomBelow, seededRandom } from '../../base/random.ts'
 import { BufferPool } from '../../src/net/buffer-pool.ts'
 import { FrameSplitter, describeProtocol } from '../../src/net/frames.ts'
 import { fullTest } from '../support/full-test.ts'
@@ -28,50 +27,6 @@ function cutAll(cutter: FrameSplitter, pieces: readonly Buffer[]): string[] {
   }
   return frames
 }
-
-test.each([1, 2, 3])('splits frames that are read partly into lent memory (%i)', (seed) => {
-  const random = seededRandom(seed)
-  const below = (count: number): number => randomBelow(random, count)
-  const bodies = Array.from({ length: 24 }, (_, i) =>
-    ''.padEnd(below(2) === 0 ? below(100) : 250_000 + below(400_000), `${i} abcdefg `),
-  )
-  const bytes = Buffer.concat(bodies.map(frame))
-  const cutter = new FrameSplitter(new BufferPool(), MAX)
-  const scratch = Buffer.alloc(100_000)
-  let matches = 0
-  let lentBytes = 0
-  const consumeAll = (): void => {
-    for (; cutter.next() === 'frame'; cutter.consume()) {
-      if (cutter.buffer.toString('latin1', cutter.start, cutter.end) === bodies[matches]) matches++
-    }
-  }
-  for (let at = 0; at < bytes.length;) {
-    const into = cutter.lendRoom() ?? scratch
-    // A stalled connection may continue between two reads.
-    if (below(3) === 0) consumeAll()
-    const length = bytes.copy(into, 0, at, at + 1 + below(200_000))
-    at += length
-    if (into !== scratch) lentBytes += length
-    // A paused socket delivers a copy.
-    const chunk = into.subarray(0, length)
-    cutter.offer(below(5) === 0 ? Buffer.from(chunk) : chunk)
-    if (below(4) > 0) consumeAll()
-    cutter.copyRemainder()
-    scratch.fill(0xdd)
-  }
-  consumeAll()
-  expect(matches).toBe(bodies.length)
-  expect(lentBytes).toBeGreaterThan(bytes.length / 2)
-})
-
-test('never returns a buffer to the pool while the socket may write to it', () => {
-  const pool = new BufferPool()
-  const cutter = new FrameSplitter(pool, MAX)
-  cutAll(cutter, [frame('x'.repeat(300_000)).subarray(0, 5000)])
-  const room = cutter.lendRoom()!
-  cutter.drop()
-  expect(pool.take(room.buffer.byteLength).buffer).not.toBe(room.buffer)
-})
 
 test.each([true, false])('splits three frames at any chunk boundaries (pool: %s)', (hasPool) => {
   const bytes = Buffer.concat([frame('first'), frame(''), frame('the third one')])

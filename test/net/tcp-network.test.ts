@@ -1,14 +1,13 @@
 // Tests behavior that is specific to real loopback sockets, and a listener end to end.
 import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { Deadlines } from '../../base/deadlines.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 import { BufferPool } from '../../src/net/buffer-pool.ts'
 import { FlushQueue } from '../../src/net/flush-queue.ts'
-import { FrameSplitter } from '../../src/net/frames.ts'
 import { Heartbeats } from '../../src/net/heartbeats.ts'
 import { ConnectionLimiter } from '../../src/net/connection-limiter.ts'
 import { Listener } from '../../src/net/listener.ts'
@@ -35,9 +34,7 @@ function hash(bytes: Buffer): string {
   return createHash('sha256').update(bytes).digest('hex')
 }
 
-const READ_MODES = ['in-place', 'scratch', 'data'] as const
-
-describe.each(READ_MODES)('a TCP listener in %s read mode', (reading) => {
+describe.each(['scratch', 'data'] as const)('a TCP listener in %s read mode', (reading) => {
   async function serve(park: (respond: () => void) => void) {
     const clock = systemClock()
     const deadlines = new Deadlines(clock)
@@ -109,56 +106,6 @@ describe.each(READ_MODES)('a TCP listener in %s read mode', (reading) => {
     }
     expect(hash(Buffer.concat(received))).toBe(hash(Buffer.concat(sent)))
     expect(budget.bytes()).toBe(0)
-    await listener.close()
-  })
-
-  test.runIf(reading === 'in-place')('reads large requests without copying them', async () => {
-    const { listener } = await serve(() => undefined)
-    const client = connect(listener.address().port, '127.0.0.1')
-    const sent = request(3, pattern(500_000).toString('hex'))
-    const chunks = client[Symbol.asyncIterator]()
-    const exchange = async () => {
-      client.write(sent)
-      let received = Buffer.alloc(0)
-      while (received.length < sent.length)
-        received = Buffer.concat([received, (await chunks.next()).value as Buffer])
-      expect(hash(received)).toBe(hash(sent))
-    }
-    // The receive buffer grows during the first request.
-    await exchange()
-    const offer = vi.spyOn(FrameSplitter.prototype, 'offer')
-    await exchange()
-    const offered = offer.mock.calls.map(([chunk]) => chunk)
-    offer.mockRestore()
-    const copied = offered.filter(({ buffer }) => buffer.byteLength < sent.length)
-    expect(Buffer.concat(offered).length).toBe(sent.length)
-    expect(Buffer.concat(copied).length).toBeLessThanOrEqual(16 * 1024)
-    client.destroy()
-    await listener.close()
-  })
-
-  test.runIf(reading !== 'in-place')('keeps large requests intact if its host throws', async () => {
-    const { listener } = await serve((fill) => {
-      setImmediate(fill)
-      process.nextTick(() => {
-        throw new Error('a bug in the host')
-      })
-    })
-    const caught: Error[] = []
-    process.setUncaughtExceptionCaptureCallback((error) => caught.push(error))
-    onTestFinished(() => process.setUncaughtExceptionCaptureCallback(null))
-    const client = connect(listener.address().port, '127.0.0.1')
-    const chunks = client[Symbol.asyncIterator]()
-    for (const bytes of [500_000, 400_000, 300_000]) {
-      const sent = request(3, `park${pattern(bytes).toString('hex')}`)
-      client.write(sent)
-      let received = Buffer.alloc(0)
-      while (received.length < sent.length)
-        received = Buffer.concat([received, (await chunks.next()).value as Buffer])
-      expect(hash(received)).toBe(hash(sent))
-    }
-    expect(caught).toHaveLength(3)
-    client.destroy()
     await listener.close()
   })
 

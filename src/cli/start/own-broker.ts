@@ -23,7 +23,7 @@ export interface OwnBroker {
 /** Creates the broker. `watch` is called with its components before they start. */
 export function ownBroker(
   watch?: (parts: BrokerInternals) => void,
-  tcp: Network = tcpNetwork({ reading: 'in-place' }),
+  tcp: Network = tcpNetwork(),
 ): OwnBroker {
   const network = new InsideNetwork(tcp, systemClock(), 0)
   // Always connect to other nodes over TCP, even if they use the same port numbers as this one.

@@ -105,7 +105,7 @@ export class Seeding {
    * is in progress.
    */
   network(): Network {
-    const tcp = tcpNetwork({ reading: 'in-place' })
+    const tcp = tcpNetwork()
     const controllers = this.#environment.config.listeners.filter((each) => each.isController)
     const router: ConnectionRouter = {
       arrived: (socket) =>
