@@ -529,7 +529,8 @@ export class Producer {
     } catch (error) {
       for (const partitionQueue of partitionQueues) {
         partitionQueue.isSent = false
-        if (partitionQueue.batch !== null) this.#finish(partitionQueue, asError(error))
+        if (partitionQueue.batch === null) this.#release(partitionQueue)
+        else this.#finish(partitionQueue, asError(error))
       }
       return false
     }
