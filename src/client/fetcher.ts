@@ -323,13 +323,15 @@ export class Fetcher {
       const fromOffset = state.place!.offset
       const records: ConsumedRecord[] = []
       const { highWatermark } = state.buffered.at(-1)!
+      const [response] = state.buffered
       this.#takeFromPartition(state, room, records)
       const nextOffset = state.place!.offset
       if (nextOffset === fromOffset && !hasJumped) continue
       state.hasJumped = false
       const offsets = { fromOffset, nextOffset, highWatermark, readableEnd }
       polled.push({ topic, topicId: leader!.topicId, partition, records, ...offsets })
-      this.#moveToBack(state)
+      // The next step continues this response, so that the order does not depend on its limits.
+      if (room.isStepwise !== true || state.buffered[0] !== response) this.#moveToBack(state)
     }
     if (polled.length > 0) this.#takenAt = this.#client.clock.monotonic()
     return polled
