@@ -103,6 +103,12 @@ export const produceDeclaration = {
 /** kcat takes files after the topic. Parsing them allows a better error message. */
 const WITH_FILES = { ...produceDeclaration, operands: ['TOPIC', '[FILE...]'] } as const
 
+/**
+ * With acks=0, a batch above max.message.bytes is lost without an error. This is the default of
+ * Kafka's batch.size, so it fits every topic that other producers can use.
+ */
+const UNACKNOWLEDGED_BATCH_BYTES = 16 * 1024
+
 type Options = Arguments<typeof produceDeclaration>['options']
 
 type Batches = AsyncIterable<Iterable<InputRecord>>
@@ -185,8 +191,10 @@ function hasOwnTimestamps({ format = 'records', timestampField }: RecordForm): b
 }
 
 function senderOptions({ random }: CommandContext, options: Options, unit: 'line' | 'record') {
+  const acks = acksOf(options.acks)
   return {
-    acks: acksOf(options.acks),
+    acks,
+    batchBytes: acks === 0 ? UNACKNOWLEDGED_BATCH_BYTES : undefined,
     compression: compressionOf(options.compression),
     partitioner: partitionerOf(options.partitioner),
     codecs: new Codecs(),

@@ -39,3 +39,20 @@ test('each rejected line of a batch is reported with its own number and reason',
   const { out } = await terminal.run('consume a --from-beginning')
   expect(out).toBe('v\n'.repeat(2995))
 })
+
+test('with --acks 0, which reports no rejection, batches fit a small max.message.bytes', async () => {
+  const terminal = await Terminal.open()
+  await terminal.run('topics create a --partitions 1 --config max.message.bytes=20000')
+  const input = Array.from({ length: 6000 }, (_, i) => `${i}`.padEnd(49, '.') + '\n').join('')
+  expect((await terminal.run('produce a --acks 0', input)).code).toBe(0)
+  const { out } = await terminal.run('consume a --from-beginning')
+  expect([out.length, out === input]).toEqual([input.length, true])
+})
+
+test("consume prints a partition's fetched records before those of the next", async () => {
+  const terminal = await Terminal.open('num.partitions=2')
+  for (const partition of [0, 1])
+    await terminal.run(`produce a --partition ${partition}`, `${partition}\n`.repeat(10_000))
+  const { out } = await terminal.run('consume a --from-beginning')
+  expect(out.replaceAll(/(\d\n)\1*/g, '$1')).toBe('0\n1\n')
+})
