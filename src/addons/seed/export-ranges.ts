@@ -6,7 +6,7 @@ import { finishAll } from '../../client/topic-batches.ts'
 import { EARLIEST } from '../../client/topic-offsets.ts'
 import type { TopicRequests } from '../../client/topic-requests.ts'
 import { tooLarge } from './export-files.ts'
-import { stableEnds } from './export-transactions.ts'
+import { endsOf, openPlaces, type TopicEnds, waitForTransactions } from './export-transactions.ts'
 import { MAX_SEED_RECORDS } from './seed.ts'
 
 export interface ExportRange extends OffsetRange {
@@ -22,16 +22,23 @@ const MAX_RECORDS_PER_LOOKUP = 20_000
 
 /**
  * Returns the ranges of the newest `maxRecords` committed records of each partition, for one or
- * more of the first topics.
+ * more of the first topics. Only the first one waits for open transactions, because the ranges of
+ * the others would become outdated during the wait.
  */
 export async function nextRanges(
   requests: TopicRequests,
   topics: readonly string[],
   { maxRecords, warn }: { readonly maxRecords: number; readonly warn: (message: string) => void },
 ): Promise<ExportRange[][]> {
+  const ends = await finishAll(topics.map((topic) => endsOf(requests, topic)))
+  const firstOpen = ends.findIndex((ofTopic) => openPlaces(ofTopic).length > 0)
+  const ready =
+    firstOpen === 0
+      ? [await waitForTransactions(requests, ends[0]!, warn)]
+      : ends.slice(0, firstOpen === -1 ? undefined : firstOpen)
   const next: ExportRange[][] = []
   let count = 0
-  for (const wholes of await finishAll(topics.map((topic) => wholeRanges(requests, topic, warn)))) {
+  for (const wholes of await finishAll(ready.map((ofTopic) => wholeRanges(requests, ofTopic)))) {
     if (count >= MAX_RECORDS_PER_LOOKUP) break
     const ranges: ExportRange[] = []
     for (const whole of wholes) ranges.push(await narrowRange(requests.client, whole, maxRecords))
@@ -44,13 +51,10 @@ export async function nextRanges(
 /** Returns the range of all committed records of each partition. */
 async function wholeRanges(
   requests: TopicRequests,
-  topic: string,
-  warn: (message: string) => void,
+  { topic, metadata, stable }: TopicEnds,
 ): Promise<ExportRange[]> {
-  const metadata = await requests.topic(topic)
-  const ends = await stableEnds(requests, topic, warn)
   const starts = await requests.offsets(topic, EARLIEST)
-  return ends.map((end, partition) => {
+  return stable.map((end, partition) => {
     return { topic, partition, metadata, start: starts[partition]!, end, isTruncated: false }
   })
 }

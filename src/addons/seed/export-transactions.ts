@@ -2,7 +2,7 @@
 // of its partitions from a reader of committed records, so the export waits for it to end.
 import { StartFailure } from '../../../base/start-failure.ts'
 import { listTransactions } from '../../client/admin.ts'
-import type { Client } from '../../client/client.ts'
+import type { Client, TopicMetadata } from '../../client/client.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { LAST_STABLE, LATEST } from '../../client/topic-offsets.ts'
 import type { TopicRequests } from '../../client/topic-requests.ts'
@@ -12,23 +12,49 @@ const POLL_MS = 250
 /** The transactions of a running application usually end sooner. */
 const NOTICE_AFTER_MS = 2000
 
-/** Returns the last stable offsets, once they cover all records that the topic has now. */
-export async function stableEnds(
+export interface TopicEnds {
+  readonly topic: string
+  readonly metadata: TopicMetadata
+  /** The end offset of each partition, which the export must reach. */
+  readonly latest: readonly number[]
+  /** The last stable offset of each partition. */
+  readonly stable: readonly number[]
+}
+
+export async function endsOf(requests: TopicRequests, topic: string): Promise<TopicEnds> {
+  const metadata = await requests.topic(topic)
+  const latest = await requests.offsets(topic, LATEST)
+  return withStableOffsets(requests, { topic, metadata, latest })
+}
+
+async function withStableOffsets(
   requests: TopicRequests,
-  topic: string,
+  ends: Omit<TopicEnds, 'stable'>,
+): Promise<TopicEnds> {
+  const stable = await requests.offsets(ends.topic, LAST_STABLE)
+  return { ...ends, stable: stable.slice(0, ends.latest.length) }
+}
+
+/** Names the partitions in which an open transaction hides records. */
+export function openPlaces({ topic, latest, stable }: TopicEnds): string[] {
+  return [...stable.entries()]
+    .filter(([partition, offset]) => offset < latest[partition]!)
+    .map(([partition, offset]) => `${topic}-${partition} from offset ${offset}`)
+}
+
+/** Returns the ends once the last stable offsets have reached the end offsets of `initial`. */
+export async function waitForTransactions(
+  requests: TopicRequests,
+  initial: TopicEnds,
   notify: (message: string) => void,
-): Promise<number[]> {
+): Promise<TopicEnds> {
   const { client } = requests
-  const ends = await requests.offsets(topic, LATEST)
+  const { topic } = initial
   const startedAt = client.clock.monotonic()
   let hasNotified = false
-  for (;;) {
-    const stable = (await requests.offsets(topic, LAST_STABLE)).slice(0, ends.length)
-    const places = [...stable.entries()]
-      .filter(([partition, offset]) => offset < ends[partition]!)
-      .map(([partition, offset]) => `${topic}-${partition} from offset ${offset}`)
-      .join(', ')
-    if (places === '') return stable
+  for (let ends = initial; ; ends = await withStableOffsets(requests, ends)) {
+    const places = openPlaces(ends).join(', ')
+    if (places === '') return ends
     const waitedMs = client.clock.monotonic() - startedAt
     if (waitedMs >= MAX_WAIT_MS) {
       throw new StartFailure(

@@ -7,6 +7,7 @@ import { TopicRequests } from '../../../src/client/topic-requests.ts'
 import { nextRanges, recordsIn } from '../../../src/addons/seed/export-ranges.ts'
 import { type ConsumedRecord, produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { alterTopicConfigs } from '../../../src/client/configs.ts'
+import { deleteRecordsAt } from '../../../src/client/delete-all-records.ts'
 import { exportFiles, lines, load, NOW, startTarget, text } from './harness.ts'
 import { fullTest } from '../../support/full-test.ts'
 
@@ -55,6 +56,31 @@ test('waits for an open transaction', async () => {
   const { client, producer, exportAndLoad } = await withOpenTransaction()
   vi.spyOn(client, 'sleep').mockImplementationOnce(() => producer.commit())
   expect((await exportAndLoad()).values).toEqual(['a', 'b', 'c'])
+  await producer.close()
+})
+
+test('keeps the records of other topics that change during the wait for a transaction', async () => {
+  const { client, producer, apply } = await withOpenTransaction()
+  const topics = { s: { records: [{ value: 'old' }] }, u: { records: [{ value: 'old' }] } }
+  await apply(await load({ 'seed.yaml': JSON.stringify({ topics }) }))
+  vi.spyOn(client, 'sleep').mockImplementationOnce(async () => {
+    for (const topic of ['s', 'u']) {
+      await produce(client, topic, [{ key: null, value: Buffer.from('new'), timestamp: NOW }])
+      const { leaderId } = (await client.topic(topic)).partitions[0]
+      await deleteRecordsAt(client, leaderId, [{ topic, partition: 0, offset: 1 }])
+    }
+    await producer.commit()
+  })
+  const files = await exportFiles(client, {
+    topics: ['s', 't', 'u'],
+    maxRecords: Infinity,
+    registry: undefined,
+    warn: vi.fn(),
+    exported: vi.fn(),
+  })
+  const seed = await load(Object.fromEntries(files))
+  const values = seed.topics.map(({ data }) => data?.records.map(({ value }) => text(value)))
+  expect(values).toEqual([['old'], ['a', 'b', 'c'], ['new']])
   await producer.close()
 })
 
