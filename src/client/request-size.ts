@@ -20,12 +20,11 @@ export function recordsField(batch: Uint8Array): Uint8Array | RecordParts {
   return { kind: 'parts', byteLength: batch.length, parts: [batch] }
 }
 
-/**
- * Splits `batches` into requests of at most MAX_REQUEST_BYTES. A larger batch gets its own request.
- */
+/** Splits `batches` into requests of at most `maxBytes`. A larger batch gets its own request. */
 export function splitIntoRequests<Batch>(
   batches: Iterable<Batch>,
   sizeOf: (batch: Batch) => number,
+  maxBytes = MAX_REQUEST_BYTES,
 ): Batch[][] {
   const requests: Batch[][] = []
   let room = -Infinity
@@ -33,7 +32,7 @@ export function splitIntoRequests<Batch>(
     const bytes = sizeOf(batch) + PARTITION_BYTES
     if (bytes > room) {
       requests.push([])
-      room = MAX_REQUEST_BYTES - HEADER_BYTES
+      room = maxBytes - HEADER_BYTES
     }
     requests.at(-1)!.push(batch)
     room -= bytes

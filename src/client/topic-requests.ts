@@ -27,6 +27,9 @@ interface Scan {
   readonly visit: (records: readonly ConsumedRecord[]) => boolean
 }
 
+/** Batches that fit a low socket.request.max.bytes alone must not exceed it together. */
+const MAX_SHARED_PRODUCE_BYTES = 64 * 1024
+
 /** The methods reject with KafkaError, PeerError or ClientError. */
 export class TopicRequests {
   readonly client: Client
@@ -86,12 +89,10 @@ export class TopicRequests {
       })
     })
     this.#produce = merging(client, async (batches: readonly OutgoingBatch[]) =>
-      splitIntoRequests(batches, ({ topic, records }) => topic.length + records.length).flatMap(
-        (request) => {
-          const sent = sendProduce(client, request)
-          return request.map((_, index) => sent.then((results) => results[index]!))
-        },
-      ),
+      splitIntoRequests(batches, sizeOf, MAX_SHARED_PRODUCE_BYTES).flatMap((request) => {
+        const sent = sendProduce(client, request)
+        return request.map((_, index) => sent.then((results) => results[index]!))
+      }),
     )
   }
 
@@ -163,6 +164,10 @@ function inOrderOf<Result>(
 ): Result[] {
   const byName = new Map(results.map((result) => [nameOf(result), result]))
   return topics.map(({ name }) => byName.get(name) ?? missingResult(name))
+}
+
+function sizeOf({ topic, records }: OutgoingBatch): number {
+  return topic.length + records.length
 }
 
 function missingResult(topic: string): never {

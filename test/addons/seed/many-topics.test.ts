@@ -97,6 +97,14 @@ test('300 topics take the requests of two batches', async () => {
   expect(target.warnings).toEqual([])
 })
 
+test('small topics fit a broker with a low socket.request.max.bytes', async () => {
+  const config = { 'socket.request.max.bytes': '100000' }
+  const target = await startTarget({ config }, { isExternal: true })
+  const records = [{ value: 'x'.repeat(10_000) }]
+  const topics = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`t${i}`, { records }]))
+  expect(await target.apply(await seedOf(topics))).toMatchObject({ writtenRecords: 20 })
+})
+
 /** The topics differ in their number of partitions and batches, and in their deferred settings. */
 function randomTopics(random: Random, prefix: string): Record<string, Topic> {
   const entries = Array.from({ length: 2 + randomBelow(random, 4) }, (_, index) => {
