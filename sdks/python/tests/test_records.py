@@ -107,7 +107,23 @@ def test_a_predicate_does_not_read_the_topic_again_for_each_record(
     monkeypatch.setattr(ControlPort, "send", counting_send)
     # The records are sorted by partition, so the oldest one is the last.
     assert kafka.wait_for("split", matches, timeout=PATIENCE).value == "0"
-    assert len(reads) == 1
+    # The second read confirms the match.
+    assert len(reads) == 2
+
+
+def test_a_predicate_does_not_count_records_that_a_reset_has_removed(kafka: Kafka) -> None:
+    kafka.produce("prices", "before", partition=1)
+    resets: list[Record] = []
+
+    def matches(record: Record) -> bool:
+        if not resets:
+            resets.append(record)
+            kafka.reset(finished=True)
+            kafka.produce("prices", "after", partition=0)
+        return True
+
+    with pytest.raises(WaitTimeout):
+        kafka.wait_for("prices", matches, count=2, timeout=1)
 
 
 def test_a_predicate_finds_an_existing_record_without_any_time(kafka: Kafka) -> None:

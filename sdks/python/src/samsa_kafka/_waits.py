@@ -4,7 +4,7 @@ import contextlib
 import enum
 import inspect
 import selectors
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from datetime import date, datetime, time, timezone
 from decimal import Decimal
 from typing import Any, Final, TypeAlias
@@ -134,34 +134,40 @@ def wait_for_match(
         lines = lease.call("GET", f"{topic_path}/records", query={**_UNTRACED, **DECODE})
         return [record_from_json(each) for each in lines]
 
-    def growing_records(deadline: PendingResponse) -> Generator[list[Record], None, None]:
-        """Yields all records, sorted by partition and offset, whenever there are new ones."""
+    def find_before(deadline: PendingResponse) -> Record | None:
         with wait_for_count(1, MAX_TIMEOUT_MS, _UNTRACED) as arrival:
             if _is_first_to_respond(deadline, arrival):
-                return
+                return None
             arrival.read()
         # The stream has no fixed order, but the first existing match must win.
-        records = read_records()
-        yield records
-        known = {(record.partition, record.offset): record for record in records}
+        known = _by_place(read_records())
+        if (found := find_in(known)) is not None:
+            return found
         query = {"follow": "true", **DECODE}
         with contextlib.closing(lease.stream(f"{topic_path}/records", query)) as stream:
             while not _is_first_to_respond(deadline, stream):
                 if (lines := stream.read()) is None:
                     # The response to the deadline says why.
-                    return
-                arrived = {(one.partition, one.offset): one for one in map(record_from_json, lines)}
-                if any(known.get(place) != record for place, record in arrived.items()):
-                    known.update(arrived)
-                    yield [known[place] for place in sorted(known)]
+                    break
+                arrived = _by_place(map(record_from_json, lines))
+                if all(known.get(place) == record for place, record in arrived.items()):
+                    continue
+                known.update(arrived)
+                if find_in(known) is not None:
+                    # The stream does not report the records that a reset or a deletion removes.
+                    known = _by_place(read_records())
+                    if (found := find_in(known)) is not None:
+                        return found
+        return None
+
+    def find_in(known: Mapping[tuple[int, int], Record]) -> Record | None:
+        return _find([known[place] for place in sorted(known)], matches, count)
 
     # A wait that cannot succeed is the deadline. The broker extends it while a hazard holds records
     # back, and writes its error message. A test's frozen clock does not affect it.
     with wait_for_count(_NEVER, timeout_ms, {"filter": predicate_text(matches)}) as deadline:
-        with contextlib.closing(growing_records(deadline)) as states:
-            for records in states:
-                if (found := _find(records, matches, count)) is not None:
-                    return found
+        if (found := find_before(deadline)) is not None:
+            return found
         try:
             deadline.read()
         except WaitTimeout as error:
@@ -175,6 +181,10 @@ def wait_for_match(
     if (found := _find(records, matches, count)) is not None:
         return found
     raise timeout
+
+
+def _by_place(records: Iterable[Record]) -> dict[tuple[int, int], Record]:
+    return {(record.partition, record.offset): record for record in records}
 
 
 def _is_first_to_respond(deadline: PendingResponse, other: PendingResponse | LineStream) -> bool:

@@ -82,8 +82,12 @@ final class RecordWait {
           KafkaRecord record = new KafkaRecord(line);
           hasNew |= !record.equals(known.put(record, record));
         }
-        if (hasNew) {
-          found = result.apply(List.copyOf(known.values()));
+        if (hasNew && result.apply(List.copyOf(known.values())).isPresent()) {
+          // The stream does not report the records that a reset or a deletion removes.
+          List<KafkaRecord> current = read();
+          known.clear();
+          current.forEach(record -> known.put(record, record));
+          found = result.apply(current);
         }
       } while (found.isEmpty() && !endsWithin(end, lines.isEmpty() ? POLL_INTERVAL_MS : 0));
       return found;

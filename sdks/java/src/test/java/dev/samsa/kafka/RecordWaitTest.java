@@ -22,6 +22,9 @@ class RecordWaitTest {
 
   private final AtomicInteger waits = new AtomicInteger();
   private final AtomicInteger reads = new AtomicInteger();
+  /** The records that a read returns. */
+  private volatile String stored = EXISTING;
+  private volatile boolean resetsAfterFirstRead;
   private volatile long firstWaitMs;
   private volatile HttpExchange stream;
   private HttpServer server;
@@ -60,11 +63,19 @@ class RecordWaitTest {
     AtomicInteger next = new AtomicInteger();
     KafkaRecord last = kafka.waitFor("orders", record -> {
       if (record.partition() == 0 && record.offset() == next.get()) {
-        send(lineAt(next.incrementAndGet()));
+        produce(next.incrementAndGet());
       }
       return record.offset() == 20;
     }, Checks.PATIENCE);
-    assertEquals(List.of(20L, 1), List.of(last.offset(), reads.get()));
+    // The second read confirms the match.
+    assertEquals(List.of(20L, 2), List.of(last.offset(), reads.get()));
+  }
+
+  @Test
+  void doesNotCountRecordsThatAResetHasRemoved() {
+    resetsAfterFirstRead = true;
+    List<KafkaRecord> records = kafka.waitForRecords("orders", 2, Checks.PATIENCE);
+    assertEquals(List.of("é", "é"), Checks.values(records));
   }
 
   private void respond(HttpExchange exchange) throws IOException {
@@ -72,7 +83,8 @@ class RecordWaitTest {
     if (target.contains("follow=true")) {
       stream = exchange;
       exchange.sendResponseHeaders(200, 0);
-      send(EXISTING + lineAt(0));
+      send(stored);
+      produce(0);
       return;
     }
     if (target.contains("/wait")) {
@@ -82,13 +94,23 @@ class RecordWaitTest {
       }
       new CompletableFuture<>().completeOnTimeout(null, firstWaitMs, TimeUnit.MILLISECONDS).join();
     }
-    if (target.contains("/records")) {
-      reads.incrementAndGet();
-    }
+    byte[] body = stored.getBytes(UTF_8);
+    int read = target.contains("/records") ? reads.incrementAndGet() : 0;
     try (exchange) {
-      exchange.sendResponseHeaders(200, EXISTING.length());
-      exchange.getResponseBody().write(EXISTING.getBytes(UTF_8));
+      exchange.sendResponseHeaders(200, body.length);
+      exchange.getResponseBody().write(body);
     }
+    if (resetsAfterFirstRead && read == 1) {
+      stored = "";
+    } else if (resetsAfterFirstRead && read == 2) {
+      produce(1);
+    }
+  }
+
+  private synchronized void produce(int offset) {
+    stored = stored.replace(EXISTING, "") + lineAt(offset)
+        + (stored.contains(EXISTING) ? EXISTING : "");
+    send(lineAt(offset));
   }
 
   private static String lineAt(int offset) {
