@@ -1,14 +1,4 @@
-// Operations on maps that Node.js 20 does not have.
-
-/** Groups items by key, like Map.groupBy. The keys and the items keep their order. */
-export function groupBy<Item, Key>(
-  items: Iterable<Item>,
-  keyOf: (item: Item) => Key,
-): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>()
-  for (const item of items) append(groups, keyOf(item), item)
-  return groups
-}
+// Operations on maps.
 
 /** Adds an item to the list of a key, and creates the list if necessary. */
 export function append<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: NoInfer<Item>): void {

@@ -97,7 +97,7 @@ function spawnIn(cwd, program, words, shell = false) {
  * lock until the child has exited, because the child may still write files.
  */
 async function failureOf(child) {
-  let received
+  let received = /** @type {NodeJS.Signals | undefined} */ (undefined)
   const stop = (signal) => {
     received = signal
     // After one signal, npm waits for its downloads, which takes over a minute without a network.

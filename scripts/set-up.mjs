@@ -13,7 +13,6 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import vm from 'node:vm'
 import { isFromCurrentSource, isUpToDate, wasBuilt } from './build-record.mjs'
 import { exitOnHelp } from './help.mjs'
 import { hasRuntimePackages, isPruned, whatIsMissing, whyInstall } from './installed-packages.mjs'
@@ -39,9 +38,8 @@ try {
 }
 
 async function setUp() {
-  // The same test as in bin/samsa.
-  if (vm.constants === undefined) {
-    throw new Error(`Samsa needs Node 20.19 or newer, and this is Node ${process.versions.node}.`)
+  if (Number.parseInt(process.versions.node) < 26) {
+    throw new Error(`Samsa needs Node 26 or newer, and this is Node ${process.versions.node}.`)
   }
   // A clone that is ready needs no lock, and so may be read-only.
   if (isReady() && lockHolder(root) === undefined && !isReplacing(root)) return

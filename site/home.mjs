@@ -4,7 +4,7 @@
 const MARKED = /<!-- site: replace -->[^]*?<!-- \/site -->/g
 /** A link in the first column of a table. It would add a page for each source file of a part. */
 const PART_LINK = /(?<=^\| )\[([^\]]+)\]\([^)]+\)/gm
-const INSTALL = `With Node.js 20.19 or newer, clone Samsa from the URL of its Git repository, and start it:
+const INSTALL = `With Node.js 26 or newer, clone Samsa from the URL of its Git repository, and start it:
 
 \`\`\`sh
 git clone https://HOST/OWNER/samsa.git

@@ -23,7 +23,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 20 # the oldest supported major version
+          node-version: 26
           cache: npm
       - run: .ci/run
       - uses: actions/upload-artifact@v7
@@ -46,7 +46,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 22
+          node-version: 26
           cache: npm
       - name: Install and build
         id: build

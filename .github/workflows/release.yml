@@ -24,12 +24,12 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 22 # the platform files carry this version
+          node-version: 26 # the platform files carry this version
           check-latest: true
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: npm ci
       - name: Check the tag
         run: |

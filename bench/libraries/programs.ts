@@ -53,7 +53,7 @@ async function bundled(program: Program): Promise<string> {
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     packages: 'external',
     logLevel: 'warning',
     plugins: [

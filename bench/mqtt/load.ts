@@ -3,7 +3,7 @@
 // without parsing. Prints the seconds from the first message to the last acknowledgement, and the
 // time of that first message. With 0 messages it prints `ready` and stays connected.
 import { connect, type Socket } from 'node:net'
-import mqtt from 'mqtt-packet'
+import * as mqtt from 'mqtt-packet'
 
 const [port, devices, window, messages] = process.argv.slice(2).map(Number) as [
   number,

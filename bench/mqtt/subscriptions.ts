@@ -1,7 +1,7 @@
 // The client of the subscription benchmark. It sends all its packets at once, as a home automation
 // server does at startup.
 import { connect } from 'node:net'
-import mqtt, { type Packet } from 'mqtt-packet'
+import * as mqtt from 'mqtt-packet'
 
 const TIMEOUT_MS = 300_000
 
@@ -24,7 +24,7 @@ function exchange(
   port: number,
   count: number,
   responsesEach: number,
-  packetOf: (n: number) => Packet,
+  packetOf: (n: number) => mqtt.Packet,
 ): Promise<number> {
   const packets = Array.from({ length: count }, (_, index) => mqtt.generate(packetOf(index + 1)))
   const socket = connect({ port, host: '127.0.0.1', noDelay: true, timeout: TIMEOUT_MS })
@@ -35,7 +35,7 @@ function exchange(
     if (cmd === 'connack') socket.write(Buffer.concat(packets))
     else if (--left === 0) socket.end(mqtt.generate({ cmd: 'disconnect' }))
   })
-  socket.on('data', (chunk) => parser.parse(chunk)).on('timeout', () => socket.destroy())
+  socket.on('data', (chunk: Buffer) => parser.parse(chunk)).on('timeout', () => socket.destroy())
   socket.write(mqtt.generate({ cmd: 'connect', clientId: 'home', clean: true, keepalive: 0 }))
   return new Promise((resolve, reject) => {
     socket.on('error', reject).on('close', () => {

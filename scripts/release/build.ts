@@ -1,7 +1,7 @@
 // The directories and helpers that the steps of a release share.
 import { chmodSync, copyFileSync, mkdirSync } from 'node:fs'
 import path from 'node:path'
-import spawn from 'cross-spawn'
+import { spawnSync } from 'cross-spawn'
 import { ReleaseFailure } from './failure.ts'
 import type { NodeBinary } from './node-binary.ts'
 
@@ -21,7 +21,7 @@ export interface Build {
 
 /** Runs a program in the checkout, with its output on standard error. Throws ReleaseFailure. */
 export function runTool(build: Build, program: string, ...words: string[]): void {
-  const { status, error } = spawn.sync(program, words, {
+  const { status, error } = spawnSync(program, words, {
     cwd: build.root,
     env: build.environment,
     stdio: ['ignore', 2, 2],

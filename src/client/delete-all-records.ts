@@ -1,7 +1,6 @@
 // Deletes the oldest records of partitions, or empties topics. New records continue from the
 // current end offsets. Topics share their requests, because a broker writes a checkpoint of all its
 // partitions for each one.
-import { groupBy } from '../../base/maps.ts'
 import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Client, TopicMetadata } from './client.ts'
@@ -51,7 +50,7 @@ export async function emptyTopics(
         failures.set(topic, { partition, errorCode: errors.LEADER_NOT_AVAILABLE })
     }
   }
-  for (const [to, led] of groupBy(deletions, (one) => one.to)) {
+  for (const [to, led] of Map.groupBy(deletions, (one) => one.to)) {
     const open = led.filter(({ topic }) => !failures.has(topic))
     for (const [index, { errorCode }] of (await deleteRecordsAt(client, to, open)).entries()) {
       const { topic, partition } = open[index]!

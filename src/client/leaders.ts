@@ -1,5 +1,4 @@
 // Sends single requests to the leaders of a topic's partitions, and follows leader changes.
-import { groupBy } from '../../base/maps.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { hasCode, noLeaderError, noPartitionError } from './errors.ts'
@@ -42,7 +41,7 @@ export function byLeader(
   topic: TopicMetadata,
   partitions: readonly number[],
 ): Map<number, number[]> {
-  return groupBy(partitions, (partition) => {
+  return Map.groupBy(partitions, (partition) => {
     const leader = topic.partitions.find((each) => each.partitionIndex === partition)?.leaderId
     if (leader === undefined) throw noPartitionError(topic.name!, partition)
     return leader

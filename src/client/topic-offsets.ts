@@ -1,5 +1,5 @@
 // Lists the offsets of many topics at once, with one request per broker.
-import { append, getOrCreate, groupBy } from '../../base/maps.ts'
+import { append, getOrCreate } from '../../base/maps.ts'
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { EARLIEST, LATEST } from '../../protocol/codes.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -39,7 +39,7 @@ export async function topicOffsets(
 ): Promise<GroupOffsets> {
   const requests = new Map<number, OffsetsQuery[]>()
   for (const { name, partitions } of topics) {
-    for (const [to, led] of groupBy(partitions, ({ leaderId }) => leaderId)) {
+    for (const [to, led] of Map.groupBy(partitions, ({ leaderId }) => leaderId)) {
       const indexes = led.map(({ partitionIndex }) => partitionIndex)
       if (to >= 0) append(requests, to, { to, place, name: name!, partitions: indexes })
     }

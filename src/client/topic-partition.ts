@@ -1,5 +1,4 @@
 // The TopicPartition type, and helpers that group partitions by topic for requests.
-import { groupBy } from '../../base/maps.ts'
 export interface TopicPartition {
   readonly topic: string
   readonly partition: number
@@ -12,7 +11,7 @@ export function formatTopicPartition({ topic, partition }: TopicPartition): stri
 
 /** Groups items by topic, preserving their order within each topic. */
 export function byTopic<Item extends TopicPartition>(items: Iterable<Item>): Map<string, Item[]> {
-  return groupBy(items, (item) => item.topic)
+  return Map.groupBy(items, (item) => item.topic)
 }
 
 /**

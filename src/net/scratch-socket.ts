@@ -38,7 +38,7 @@ export function moveToScratch(accepted: Socket, reader: ScratchReader): Socket |
         return true
       },
     },
-  } as ConstructorParameters<typeof Socket>[0])
+  } as unknown as ConstructorParameters<typeof Socket>[0])
   // Destroying the old socket removes it from the server's connection count. It no longer owns the
   // handle.
   accepted.destroy()

@@ -1,17 +1,10 @@
-// Built as dist/cross-spawn.cjs, which contains cross-spawn and its dependencies. Only
+// Built as dist/cross-spawn.cjs, which contains cross-spawn, which and their dependencies. Only
 // `samsa run` on Windows loads it.
-import type { SpawnOptions } from 'node:child_process'
-import crossSpawn from 'cross-spawn'
+import which from 'which'
 
-export const { spawn } = crossSpawn
+export { spawn } from 'cross-spawn'
 
-/** cross-spawn exports its parser, but its type declarations omit it. */
-interface WithParser {
-  readonly _parse: (program: string, args: [], options: SpawnOptions) => { readonly file?: string }
-}
-
-/** Whether Windows finds `program` through PATH and PATHEXT. */
-export function isProgram(program: string, options: SpawnOptions): boolean {
-  const { _parse: parse } = crossSpawn as unknown as WithParser
-  return parse(program, [], options).file !== undefined
+/** Whether Windows finds `program` in the current directory or through PATH and PATHEXT. */
+export function isProgram(program: string): boolean {
+  return which.sync(program, { nothrow: true }) !== null
 }

@@ -11,7 +11,7 @@ export async function commandSpawner(platform: NodeJS.Platform): Promise<SpawnCo
   const windows = await import('./bundled-cross-spawn.ts')
   return ([program = '', ...args], options) => {
     // `samsa run -- "npm run build && npm test"` is a whole command line for cmd.exe.
-    const isLine = args.length === 0 && /\s/.test(program) && !windows.isProgram(program, options)
+    const isLine = args.length === 0 && /\s/.test(program) && !windows.isProgram(program)
     if (isLine) return spawn(program, { ...options, shell: true })
     return windows.spawn(program, args, options)
   }

@@ -60,7 +60,7 @@ export function ownCertificates(names: readonly string[], now: number): OwnCerti
       extension(SUBJECT_KEY, bytes(keyId)),
     ]),
     broker:
-      (broker.privateKey.export({ type: 'pkcs8', format: 'pem' }) as string) +
+      broker.privateKey.export({ type: 'pkcs8', format: 'pem' }) +
       certificate(broker.publicKey, nameOf(names[0]!), signed, [
         extension(BASIC_CONSTRAINTS, sequence(), true),
         extension(KEY_USAGE, bits(Buffer.of(DIGITAL_SIGNATURE), 7), true),

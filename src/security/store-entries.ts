@@ -29,7 +29,7 @@ export class StoreError extends Error {
  */
 export function exportedKey(key: Parameters<typeof createPrivateKey>[0]): string {
   try {
-    return createPrivateKey(key).export({ type: 'pkcs8', format: 'pem' }) as string
+    return createPrivateKey(key).export({ type: 'pkcs8', format: 'pem' })
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     const why =

@@ -3,7 +3,6 @@
 //
 // A producer joins the node of a group with its client ID only if they share a connection or a
 // service.
-import { groupBy } from '../../base/maps.ts'
 import type { FlowClient, FlowRead, FlowService, FlowTraffic } from './flow.ts'
 
 /** Returns the service behind each local connection, given the client's and the broker's port. */
@@ -19,7 +18,7 @@ export interface FlowNode extends FlowClient {
 }
 
 export function combineServices(clients: readonly FlowClient[]): FlowNode[] {
-  const parts = groupBy(clients, (client) => (client.service ?? client).id)
+  const parts = Map.groupBy(clients, (client) => (client.service ?? client).id)
   return Array.from(parts.values(), combineClients)
 }
 

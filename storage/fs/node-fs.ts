@@ -184,7 +184,7 @@ function descriptorLimit(): number {
   return descriptorLimitOf(reportWithoutNetwork())
 }
 
-/** The subset of `process.report` used here. `excludeNetwork` was added in Node 20.13. */
+/** The subset of `process.report` used here. */
 interface Report {
   excludeNetwork?: boolean
   getReport(): object

@@ -356,7 +356,8 @@ export class Segment implements IndexOwner {
     if (this.#maxTimestamp === undefined) {
       const { time } = this.indexes()
       // If loading rebuilt the index, that has already set the timestamp.
-      if (this.#maxTimestamp !== undefined) return this.#maxTimestamp
+      const rebuilt = this.#maxTimestamp as number | undefined
+      if (rebuilt !== undefined) return rebuilt
       this.#maxTimestamp = time.lastTimestamp()
       this.#offsetOfMaxTimestamp = time.count === 0 ? -1 : time.offsetAt(time.count - 1)
     }

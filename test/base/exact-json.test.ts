@@ -26,7 +26,7 @@ test('rejects invalid JSON that contains long integers', () => {
   expect(() => parseExact('{12345678901234567890:1}')).toThrow(SyntaxError)
 })
 
-test('any JSON round-trips to the same text', () => {
+test('any JSON round-trips to the same text', async () => {
   const long = fc.bigInt({ min: 10n ** 16n, max: 2n ** 64n })
   const tree = fc.letrec((tie) => ({
     node: fc.oneof(
@@ -38,7 +38,7 @@ test('any JSON round-trips to the same text', () => {
       fc.dictionary(fc.string(), tie('node')),
     ),
   })).node
-  fc.assert(
+  await fc.assert(
     fc.property(tree, (value) => {
       const text = textOfExact(value)!
       expect(textOfExact(parseExact(text))).toBe(text)

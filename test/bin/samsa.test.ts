@@ -28,11 +28,11 @@ function versionFrom(directory, ...flags) {
 test('reports the required Node version when run on an older one', () => {
   parse(readFileSync('bin/samsa', 'utf8'), { ecmaVersion: 2015, allowHashBang: true })
   const old = path.join(home, 'old.cjs')
-  writeFileSync(old, `Object.defineProperty(require('vm'), 'constants', { value: undefined })`)
+  writeFileSync(old, `Object.defineProperty(process.versions, 'node', { value: '24.23.0' })`)
   const { engines } = JSON.parse(readFileSync('package.json', 'utf8'))
   const needed = engines.node.replace('>=', '')
   expect(versionFrom('old', '--require', old)).toBe(
-    `samsa: Samsa needs Node ${needed} or newer, and this is Node ${process.versions.node}.\n`,
+    `samsa: Samsa needs Node ${needed} or newer, and this is Node 24.23.0.\n`,
   )
 })
 

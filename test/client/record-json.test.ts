@@ -37,7 +37,7 @@ test.each(CONTENTS)('keeps every byte of %j', (bytes) => {
   expect([parsed.partition, parsed.timestamp]).toEqual([2, -1])
 })
 
-test('writes the same text as JSON.stringify', () => {
+test('writes the same text as JSON.stringify', async () => {
   const text = fc.oneof(
     fc.string({ unit: 'binary-ascii' }),
     fc.string({ unit: 'binary' }),
@@ -55,7 +55,7 @@ test('writes the same text as JSON.stringify', () => {
   })
   const shown = (one) =>
     one && (isUtf8(one) ? `${Buffer.from(one)}` : { base64: Buffer.from(one).toString('base64') })
-  fc.assert(
+  await fc.assert(
     fc.property(anyRecord, (record) => {
       const headers = record.headers.map(({ key, value }) => [key, shown(value)])
       const expected = { ...record, key: shown(record.key), value: shown(record.value), headers }

@@ -299,7 +299,7 @@ pandaproxy:
     })
   })
 
-  test('reads JSON in --set as it does in a file', () => {
+  test('reads JSON in --set as it does in a file', async () => {
     const name = fc.stringMatching(/^[a-z_]{1,5}$/)
     const { section } = fc.letrec((tie) => ({
       section: fc.dictionary(name, tie('value'), { maxKeys: 3 }),
@@ -312,7 +312,7 @@ pandaproxy:
     }))
     const settingsOf = (node: string, line: string) =>
       mergeSettings({ node }, new StartFlags(line, {}, 'host'))
-    fc.assert(
+    await fc.assert(
       fc.property(section, (redpanda) => {
         expect(settingsOf('', `--set 'redpanda=${JSON.stringify(redpanda)}' --smp 1`)).toEqual(
           settingsOf(JSON.stringify({ redpanda }), ''),
@@ -467,7 +467,7 @@ describe('errors', () => {
     })
   })
 
-  test('reads any text as settings, or explains why not', () => {
+  test('reads any text as settings, or explains why not', async () => {
     const pieces = [
       'redpanda',
       ':',
@@ -488,7 +488,7 @@ describe('errors', () => {
       '0',
     ]
     const text = fc.array(fc.constantFrom(...pieces), { maxLength: 20 }).map((all) => all.join(''))
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (node, line) => {
         try {
           expect(mergeSettings({ node }, new StartFlags(line, {}, 'host'))).toBeInstanceOf(Map)

@@ -57,7 +57,7 @@ async function start(options: Record<string, object | boolean> = {}) {
       requested.isSecured = true
       socket.end(request(3, 'hello'))
     })
-    socket.on('data', (bytes) => requested.responses.push(...bodies(bytes)))
+    socket.on('data', (bytes: Buffer) => requested.responses.push(...bodies(bytes)))
     socket.on('error', () => undefined).on('close', () => (requested.isClosed = true))
     onTestFinished(() => void socket.destroy())
     return requested

@@ -58,7 +58,7 @@ async function readAll(client: NodeSocket, expected: readonly Buffer[], random: 
   const whole = Buffer.concat(expected)
   let at = 0
   await new Promise<void>((resolve, reject) => {
-    client.on('data', (chunk) => {
+    client.on('data', (chunk: Buffer) => {
       if (!whole.subarray(at, at + chunk.length).equals(chunk)) {
         reject(new Error(`other bytes between ${at} and ${at + chunk.length}`))
       }
@@ -191,7 +191,7 @@ fullTest('closes the connection instead of sending bytes that a truncation repla
   for (let i = 0; i < 4; i++) kit.put([['other', 'x'.repeat(MEGABYTE)]])
   const sent = Buffer.concat([material, material, material, before])
   let at = 0
-  client.on('data', (chunk) => {
+  client.on('data', (chunk: Buffer) => {
     expect(sent.subarray(at, at + chunk.length).equals(chunk)).toBe(true)
     at += chunk.length
   })
@@ -211,7 +211,7 @@ test('a fast reader gets at most the shared file send budget per tick', async ()
     endOfTurn: (run) => held.push(run),
   })
   let received = 0
-  client.on('data', (chunk) => {
+  client.on('data', (chunk: Buffer) => {
     received += chunk.length
   })
   client.resume()

@@ -193,7 +193,7 @@ test('sends the head of a response together with the first chunk of its file reg
   })
   const client = connect(listening.address.port, '127.0.0.1')
   const chunks: Buffer[] = []
-  client.on('data', (chunk) => chunks.push(chunk))
+  client.on('data', (chunk: Buffer) => chunks.push(chunk))
   while (region.held.length === 0) await new Promise((resolve) => setImmediate(resolve))
   for (let i = 0; i < 50; i++) await new Promise((resolve) => setImmediate(resolve))
   expect(chunks).toEqual([])

@@ -1,5 +1,5 @@
 // Tests which signed tokens a SASL listener accepts. The tokens are signed with node:crypto.
-import { constants, generateKeyPairSync, sign } from 'node:crypto'
+import { constants, generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
@@ -22,7 +22,13 @@ const OTHER_EC = generateKeyPairSync('ec', { namedCurve: 'P-256' })
 
 const jwkOf = ({ publicKey }, more = {}) => ({ ...publicKey.export({ format: 'jwk' }), ...more })
 
-function tokenOf({ header = {}, claims = {}, pair = EC, digest = 'sha256', options = {} } = {}) {
+function tokenOf({
+  header = {},
+  claims = {},
+  pair = EC as { privateKey: KeyObject },
+  digest = 'sha256',
+  options = {},
+} = {}) {
   const text = [
     { alg: 'ES256', kid: 'k', ...header },
     { sub: 'ann', iss: 'login', aud: 'kafka', iat: NOW_S, exp: NOW_S + 100, ...claims },

@@ -10,12 +10,9 @@ import { transformSync, version } from 'esbuild'
 /** Transformed files by the hash of their input. Transforming costs more than most test files. */
 const CACHE = new URL('../../node_modules/.cache/test-source/', import.meta.url)
 
-// Node 26 deprecates `module.register`. On earlier versions, the hooks run in a separate thread,
-// from a second copy of this file.
-if (Number.parseInt(process.versions.node) >= 26) module.registerHooks({ load })
-else if (!import.meta.url.endsWith('?hooks')) module.register(`${import.meta.url}?hooks`)
+module.registerHooks({ load })
 
-export function load(url, context, next) {
+function load(url, context, next) {
   if (!url.endsWith('.ts')) return next(url, context)
   const source = transformed(fileURLToPath(url))
   return { format: 'module', source, shortCircuit: true }
@@ -26,7 +23,7 @@ function transformed(sourcefile) {
   const options = {
     loader: 'ts',
     format: 'esm',
-    target: 'node20.19',
+    target: 'node26',
     sourcefile,
     sourcemap: 'inline',
     sourcesContent: false,

@@ -29,7 +29,7 @@ export async function connectMqtt(
     }
     events.emit(packet.cmd, packet)
   })
-  socket.setNoDelay().on('data', (bytes) => packets.parse(bytes))
+  socket.setNoDelay().on('data', (bytes: Buffer) => packets.parse(bytes))
   socket.on('error', (error) => events.emit('error', error))
   socket.on('close', () => events.emit('error', new Error('the MQTT connection was closed')))
   let messageId = 0

@@ -34,7 +34,7 @@ export class Coordinator {
       const records = decodeRecords(batch.buffer, codecs, batch.sizeInBytes)
       if (!Array.isArray(records)) throw new Error(records.reason)
       for (const { key, value } of records) {
-        this.#offsets.set(text.decode(key), Number(text.decode(value)))
+        this.#offsets.set(text.decode(key!), Number(text.decode(value!)))
       }
     }
   }

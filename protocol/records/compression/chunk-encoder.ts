@@ -8,7 +8,7 @@ import { DEFLATE_WINDOW_BYTES } from './inflate.ts'
 import { lz4Compress } from './lz4.ts'
 import { snappyCompress } from './snappy.ts'
 import { zstdEncodeBlocks } from './zstd-encode.ts'
-import { nativeZstdCompress } from './zstd-native.ts'
+import { zstdCompress } from './zstd.ts'
 
 /**
  * The target chunk size. Smaller chunks compress poorly, and larger ones block the event loop for
@@ -131,17 +131,13 @@ const ZSTD_END = Buffer.from([1, 0, 0])
 
 class ZstdChunkEncoder implements ChunkEncoder {
   readonly #level: number | undefined
-  /**
-   * Input buffered for the zstd in node:zlib. It is undefined if that is unavailable or the input
-   * has grown too large.
-   */
+  /** Input buffered for the zstd in node:zlib. Undefined if it has grown too large. */
   #buffered: Buffer[] | undefined = []
   #bufferedBytes = 0
   readonly #parts: Uint8Array[] = [ZSTD_HEADER]
 
   constructor(level?: number) {
     this.#level = level
-    if (nativeZstdCompress(EMPTY) === undefined) this.#buffered = undefined
   }
 
   add(chunk: Uint8Array): void {
@@ -156,7 +152,7 @@ class ZstdChunkEncoder implements ChunkEncoder {
 
   end(): Uint8Array {
     if (this.#buffered !== undefined)
-      return nativeZstdCompress(Buffer.concat(this.#buffered), this.#level)!
+      return zstdCompress(Buffer.concat(this.#buffered), this.#level)
     return Buffer.concat([...this.#parts, ZSTD_END])
   }
 

@@ -1,6 +1,6 @@
-// A small zstd encoder for Node.js versions whose zlib has no zstd. It uses greedy matching, raw
-// literals and the predefined sequence tables (RFC 8878). Any decoder can read its frames, but they
-// are larger than those of the reference encoder, which also entropy-codes the literals.
+// A small zstd encoder for inputs that must be compressed in steps, which node:zlib cannot do
+// synchronously. It uses greedy matching, raw literals and the predefined sequence tables (RFC
+// 8878). Its blocks are larger than those of the reference encoder, which entropy-codes literals.
 import {
   fseTable,
   type FseTable,
@@ -13,12 +13,6 @@ import {
   OFFSET_DEFAULT,
 } from './zstd-tables.ts'
 
-const FRAME_MAGIC = 0xfd2f_b528
-/** Frame flags for a four-byte content size and no checksum. */
-const FRAME_FLAGS = 0x80
-/** Marks a frame whose window is its entire content. */
-const SINGLE_SEGMENT_BIT = 0x20
-const MAX_HEADER_BYTES = 10
 /**
  * Limits the match distance, so that a decoder does not have to keep all of a large frame in
  * memory.
@@ -47,44 +41,11 @@ interface Sequences {
   rest: number
 }
 
-export function zstdEncode(bytes: Uint8Array): Uint8Array {
-  const out = Buffer.allocUnsafe(MAX_HEADER_BYTES + roomFor(bytes))
-  out.writeUInt32LE(FRAME_MAGIC, 0)
-  let at = 5
-  if (bytes.length > 1 << WINDOW_LOG) {
-    out[4] = FRAME_FLAGS
-    out[at++] = (WINDOW_LOG - 10) << 3
-  } else {
-    out[4] = FRAME_FLAGS | SINGLE_SEGMENT_BIT
-  }
-  at = out.writeUInt32LE(bytes.length, at)
-  return out.subarray(0, putBlocks(bytes, out, { at, isEnd: true }))
-}
-
 /** Encodes non-final blocks of a frame. Their matches never refer to data before `bytes`. */
 export function zstdEncodeBlocks(bytes: Uint8Array): Uint8Array {
-  const out = Buffer.allocUnsafe(roomFor(bytes))
-  return out.subarray(0, putBlocks(bytes, out, { at: 0, isEnd: false }))
-}
-
-function blocksIn(bytes: Uint8Array): number {
-  return Math.max(1, Math.ceil(bytes.length / BLOCK_BYTES))
-}
-
-function roomFor(bytes: Uint8Array): number {
-  return blocksIn(bytes) * BLOCK_HEADER_BYTES + bytes.length
-}
-
-/**
- * Writes the blocks and returns their end position in `out`. If `isEnd` is true, the last block
- * ends the frame.
- */
-function putBlocks(
-  bytes: Uint8Array,
-  out: Buffer,
-  { at, isEnd }: { at: number; readonly isEnd: boolean },
-): number {
-  const blocks = blocksIn(bytes)
+  const blocks = Math.max(1, Math.ceil(bytes.length / BLOCK_BYTES))
+  const out = Buffer.allocUnsafe(blocks * BLOCK_HEADER_BYTES + bytes.length)
+  let at = 0
   const table = new Int32Array(1 << HASH_BITS)
   const coders = newCoders()
   const sequences = { count: 0, fields: new Int32Array((3 * BLOCK_BYTES) / MIN_MATCH), rest: 0 }
@@ -100,11 +61,10 @@ function putBlocks(
       size = end - start
       body.set(bytes.subarray(start, end))
     }
-    const isLast = isEnd && block + 1 === blocks ? 1 : 0
-    out.writeUIntLE((size << 3) | (kind << 1) | isLast, at, BLOCK_HEADER_BYTES)
+    out.writeUIntLE((size << 3) | (kind << 1), at, BLOCK_HEADER_BYTES)
     at += BLOCK_HEADER_BYTES + size
   }
-  return at
+  return out.subarray(0, at)
 }
 
 interface Range {

@@ -2,10 +2,9 @@
 // without dictionaries. This file reads the headers, and libzstd decodes the blocks. The frame
 // checksum is skipped, because the batch CRC already covers the data.
 import { uintLeAt } from '../../../base/little-endian.ts'
+import { zlib } from '../native.ts'
 import { Libzstd, ZSTD_BLOCK_BYTES } from './libzstd.ts'
 import { type Decoding, NO_BYTES } from './decoding.ts'
-import { zstdEncode } from './zstd-encode.ts'
-import { nativeZstdCompress } from './zstd-native.ts'
 
 const FRAME_MAGIC = 0xfd2f_b528
 const SKIPPABLE_MAGIC = 0x184d_2a50
@@ -24,9 +23,10 @@ const EXTRA_HISTORY_BYTES = 1.25 * 1024 * 1024
 /** The magic number, no flags, and a window descriptor that `simpleHeader` fills in. */
 const sharedHeader = Uint8Array.of(0x28, 0xb5, 0x2f, 0xfd, 0, 0)
 
-/** Compresses to one frame. `level` has an effect only if node:zlib supports zstd. */
-export function zstdCompress(bytes: Uint8Array, level?: number): Uint8Array {
-  return nativeZstdCompress(bytes, level) ?? zstdEncode(bytes)
+/** Compresses to one frame. */
+export function zstdCompress(bytes: Uint8Array, level = 3): Uint8Array {
+  const { constants, zstdCompressSync } = zlib()
+  return zstdCompressSync(bytes, { params: { [constants.ZSTD_c_compressionLevel]: level } })
 }
 
 interface Frame {

@@ -3,7 +3,6 @@
 // console.
 import { isBytes } from '../../../base/built-in-types.ts'
 import { minOf } from '../../../base/arrays.ts'
-import { groupBy } from '../../../base/maps.ts'
 import type { ConnectionReport, PushedReport } from '../../telemetry/report.ts'
 import { adviceFor } from '../../telemetry/advice.ts'
 import type { ClusterSession } from './cluster-session.ts'
@@ -35,7 +34,7 @@ function groupByClient(
   connections: readonly ConnectionReport[],
   metrics: (client: ConnectionReport) => ClientMetric[],
 ): ClientInfo[] {
-  const groups = groupBy(connections, ({ clientId, software, host, user }) =>
+  const groups = Map.groupBy(connections, ({ clientId, software, host, user }) =>
     JSON.stringify([clientId, software, host, user]),
   )
   const clients = Array.from(groups, ([key, all]): ClientInfo => {

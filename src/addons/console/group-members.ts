@@ -1,6 +1,5 @@
 // Describes the members and assignments of groups of every type. It sends one request per group
 // type and coordinator.
-import { groupBy } from '../../../base/maps.ts'
 import {
   type Client,
   type DescribedGroup,
@@ -21,7 +20,7 @@ export async function describeGroups(
   client: Client,
   groups: readonly CoordinatedGroup[],
 ): Promise<Map<string, DescribedGroup>> {
-  const batches = groupBy(groups, (each) => `${each.type} ${each.node}`)
+  const batches = Map.groupBy(groups, (each) => `${each.type} ${each.node}`)
   const found = await Promise.all(
     Array.from(batches.values(), (batch) => {
       const { type, node } = batch[0]!

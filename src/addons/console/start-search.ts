@@ -69,7 +69,7 @@ export function searchInThread(workerData: ThreadData, clock: Clock | undefined)
       messages.push(message)
       wake()
     })
-    worker.on('error', (error) => {
+    worker.on('error', (error: Error) => {
       messages.push({ error: `The search failed: ${error.message}.` })
       end()
     })

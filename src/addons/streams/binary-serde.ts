@@ -82,7 +82,7 @@ const REPLACEMENT_CHARACTER = /\ufffd/
 
 /** UTF-8 text. Reading throws if the bytes are not valid UTF-8. */
 export const utf8: BinarySerde<string> = {
-  encode(text) {
+  encode(text: unknown) {
     if (typeof text === 'string') return isAscii(text) ? text : Buffer.from(text, 'utf8')
     if (isBytes(text)) return text
     throw wrongType('Serdes.string expects a string', text)

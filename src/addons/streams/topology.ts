@@ -1,6 +1,5 @@
 // The graph of sources, processors, sinks and stores from which tasks are created. It determines
 // the sub-topologies and records which topics must be co-partitioned. It does not process records.
-import { groupBy } from '../../../base/maps.ts'
 import { type DescribedNode, describeParts } from './describe.ts'
 import { StreamsError } from './errors.ts'
 import type { OperatorSupplier } from './processor.ts'
@@ -265,7 +264,7 @@ export class Topology {
     for (const topic of sources.flatMap(({ topics }) => topics)) {
       join(sources.filter((source) => this.reads(source, topic)).map(nameOf))
     }
-    const byRoot = groupBy(this.#nodes.keys(), (name) => find(name))
+    const byRoot = Map.groupBy(this.#nodes.keys(), (name) => find(name))
     return [...byRoot.values()].map((names, id) => this.#subTopology(id, names))
   }
 

@@ -1,6 +1,5 @@
 // Handles CreateAcls and DeleteAcls, and matches ACLs against filters. `authorizer.ts` evaluates
 // the ACLs.
-import { groupBy } from '../../../base/maps.ts'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -212,7 +211,7 @@ function matchesPattern(filter: AclFilter, { patternType, resourceName }: Acl): 
  * sorted.
  */
 export function describedAcls(acls: readonly Acl[]): DescribeAclsResponse['resources'] {
-  const patterns = groupBy(acls, (acl) =>
+  const patterns = Map.groupBy(acls, (acl) =>
     JSON.stringify([acl.resourceType, acl.resourceName, acl.patternType]),
   )
   const ordered = [...patterns].toSorted(([one], [other]) => (one < other ? -1 : 1))

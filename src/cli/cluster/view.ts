@@ -1,7 +1,6 @@
 // Collects and formats the output of `samsa cluster status`. The state of the processes comes from
 // the launcher. Leaders, epochs, in-sync replicas and high watermarks come from the running nodes.
 import { pushAll } from '../../../base/arrays.ts'
-import { groupBy } from '../../../base/maps.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
@@ -253,7 +252,7 @@ function partitionCountText(partitions: number): string {
 }
 
 function byTopic(partitions: readonly PartitionView[]): Map<string, PartitionView[]> {
-  return groupBy(partitions, (partition) => partition.name.replace(/-\d+$/, ''))
+  return Map.groupBy(partitions, (partition) => partition.name.replace(/-\d+$/, ''))
 }
 
 export interface DrawOptions {

@@ -1,6 +1,5 @@
 // Implements kafka-delete-records, which deletes the records before a given offset in each
 // partition.
-import { groupBy } from '../../../base/maps.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { type Deletion, deleteRecordsAt } from '../../client/delete-all-records.ts'
 import type { Client } from '../../client/index.ts'
@@ -66,7 +65,7 @@ async function deleteAtLeaders(
       leaders.set(formatTopicPartition({ topic: name!, partition }), leaderId)
   }
   const outcomes = new Map<Deletion, string>()
-  for (const [to, led] of groupBy(wanted, (one) => leaders.get(formatTopicPartition(one)))) {
+  for (const [to, led] of Map.groupBy(wanted, (one) => leaders.get(formatTopicPartition(one)))) {
     if (to === undefined || to < 0) {
       const code =
         to === undefined ? errors.UNKNOWN_TOPIC_OR_PARTITION : errors.NOT_LEADER_OR_FOLLOWER

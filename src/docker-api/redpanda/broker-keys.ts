@@ -132,7 +132,7 @@ export function keyStoreOf({ tls, port }: Endpoint, files: FileSystem): string |
   try {
     // Kafka reads only PKCS #8, and Redpanda also reads the older formats.
     const pkcs8 = createPrivateKey(key!).export({ type: 'pkcs8', format: 'pem' })
-    return `${pkcs8.toString()}${certificates}`
+    return `${pkcs8}${certificates}`
   } catch {
     throw usageFailure(`The key_file of port ${port} is invalid: expected a PEM private key.`)
   }

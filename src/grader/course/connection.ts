@@ -51,7 +51,7 @@ export class Connection {
     this.#run = run
     this.#nodeId = nodeId
     this.#socket = connect({ host: HOST, port, noDelay: true })
-      .on('data', (chunk) => this.#receive(chunk))
+      .on('data', (chunk: Buffer) => this.#receive(chunk))
       .on('error', () => this.close())
       .on('close', () => this.close())
   }

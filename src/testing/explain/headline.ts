@@ -4,7 +4,6 @@
 // If the broker cannot choose, the message lists three stops, the most unusual first, and up to
 // three more of the kinds that are always listed: a consumer that retries, hangs or has left, and a
 // rejected write. For a share group, "finished" means accepted or archived.
-import { groupBy } from '../../../base/maps.ts'
 import type { NearMiss } from '../../addons/trace/events.ts'
 import type { Failure } from '../clients/journal.ts'
 import { failuresOf } from './failures.ts'
@@ -69,7 +68,7 @@ function failureStop(failure: Failure): Stop {
 
 /** A stop that was found for several sets of keys is about none of them in particular. */
 function mergeEqualFacts(stops: readonly Stop[]): Stop[] {
-  return Array.from(groupBy(stops, ({ fact }) => fact).values(), (equal) => {
+  return Array.from(Map.groupBy(stops, ({ fact }) => fact).values(), (equal) => {
     const first = equal[0]!
     return equal.length === 1 ? first : { ...first, lost: undefined }
   })

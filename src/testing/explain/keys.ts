@@ -5,7 +5,6 @@
 // is followed instead, which misses a record that was lost before healthy ones. If a service has
 // several outputs, or a topic has several readers with default client IDs, the wrong branch may be
 // followed. A record that is dropped on purpose, or a bystander, can then be the only named place.
-import { groupBy } from '../../../base/maps.ts'
 import type { Write } from '../clients/journal.ts'
 import { keyText, recordsAt } from './content.ts'
 import type { Survey } from './survey.ts'
@@ -34,13 +33,13 @@ export interface Trail {
 /** Returns nothing if keys cannot tell the missing records from the others. */
 export function trailsOf(survey: Survey, goal: string, wanted: string | undefined): Trail[] {
   const all = sightingsOf(survey)
-  const paths = groupBy(all, ({ key }) => key)
+  const paths = Map.groupBy(all, ({ key }) => key)
   paths.delete(undefined)
   if (paths.size < 2) return []
   const topicsOf = (path: readonly Sighting[]): string[] => [
     ...new Set(path.flatMap((one) => (obstacleOf(survey, one) ? [] : one.topic))),
   ]
-  const kinds = [...groupBy([...paths.values()], (path) => topicsOf(path).join()).values()]
+  const kinds = [...Map.groupBy([...paths.values()], (path) => topicsOf(path).join()).values()]
   const ways = kinds.map(([path]) => topicsOf(path!)).filter((way) => way.indexOf(goal) > 0)
   const wayOf = (topic: string) => ways.find((way) => way.includes(topic))
   const sources = new Set([...survey.writes.keys()].filter((topic) => survey.isSource(topic)))

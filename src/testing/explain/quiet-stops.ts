@@ -1,6 +1,5 @@
 // The stops at consumers that are not stuck: a "quiet" consumer, which has received a record but
 // may not have passed it on, and a group whose members may be different services.
-import { groupBy } from '../../../base/maps.ts'
 import { plural } from '../../../base/number-text.ts'
 import { durationText, positionText } from '../../addons/trace/events.ts'
 import type { Member } from '../../diagnostics/consumers/members.ts'
@@ -42,7 +41,7 @@ interface Outputs {
 export function quietStops(survey: Survey, readings: readonly Reading[], goal: string): Stop[] {
   const quiet = lastInputsOf(readings).filter((input) => !hasCertainOutput(survey, input))
   const newestFirst = quiet.sort((a, b) => b.record.write.at - a.record.write.at)
-  const byTopic = groupBy(newestFirst, ({ record }) => record.topic)
+  const byTopic = Map.groupBy(newestFirst, ({ record }) => record.topic)
   return [...byTopic.values()].flatMap((inputs) => stopsOfTopic(survey, inputs, goal))
 }
 
@@ -142,7 +141,7 @@ function givenUpStop(survey: Survey, { consumer, record }: LastInput): Stop | un
 
 /** The consumers that have done the same share a sentence. */
 function receivedSentences(survey: Survey, inputs: readonly LastInput[]): string[] {
-  const byText = groupBy(inputs, ({ consumer, record, received }) => {
+  const byText = Map.groupBy(inputs, ({ consumer, record, received }) => {
     // In a survey of the missing keys, each received record is a lost one.
     const listsAll = survey.isPartial && received.length > 1
     return receivedText(consumer, listsAll ? received : [record])

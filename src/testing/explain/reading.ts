@@ -1,6 +1,5 @@
 // Collects the deliveries and commits of one consumer in one topic.
 import { pushAll } from '../../../base/arrays.ts'
-import { groupBy } from '../../../base/maps.ts'
 import type { Reader } from '../../diagnostics/consumers/reader.ts'
 import { commitKey, type Delivery } from '../clients/journal.ts'
 import type { Consumer } from './consumers.ts'
@@ -27,7 +26,7 @@ type DeliveriesByReader = ReadonlyMap<Reader, readonly Delivery[]>
 
 /** Returns a reading for each consumer and topic that has received or missed a record. */
 export function readingsOf(survey: Survey): Reading[] {
-  const deliveries = groupBy(survey.journal.deliveries, ({ reader }) => reader)
+  const deliveries = Map.groupBy(survey.journal.deliveries, ({ reader }) => reader)
   const servedTopics = Array.from(deliveries.keys(), ({ partition }) => partition.topic)
   const topics = [...new Set([...survey.writes.keys(), ...servedTopics])]
   const readings = topics.flatMap((topic) =>
@@ -67,7 +66,7 @@ function readersOf(
   const ofTopic = [...consumer.readers].filter(({ partition }) => partition.topic === topic)
   const readers: Reader[] = []
   const rivals = new Set<string>()
-  for (const [pool, pooled] of groupBy(ofTopic, (reader) => reader.pool)) {
+  for (const [pool, pooled] of Map.groupBy(ofTopic, (reader) => reader.pool)) {
     const otherClaims = [...pool.claims].filter(({ by }) => by.group !== consumer.group)
     const closed = pooled.filter(({ isOpen }) => !isOpen)
     if (otherClaims.length === 0) {

@@ -1,6 +1,5 @@
 // Matches each record of a topic with the responses that have delivered it to one consumer.
 import { minOf } from '../../../base/arrays.ts'
-import { groupBy } from '../../../base/maps.ts'
 import { formatTopicPartition } from '../../client/topic-partition.ts'
 import { commitKey, type Delivery, type Write } from '../clients/journal.ts'
 import type { Consumer } from './consumers.ts'
@@ -31,14 +30,14 @@ interface Subscriber {
 /** Returns a receipt for each record that the consumer may read, in the order of the writes. */
 export function receiptsOf(survey: Survey, subscriber: Subscriber): Receipt[] {
   const { consumer, topic, isReadCommitted } = subscriber
-  const deliveries = groupBy(subscriber.deliveries, ({ reader }) => reader.partition.index)
+  const deliveries = Map.groupBy(subscriber.deliveries, ({ reader }) => reader.partition.index)
   const setUp = Array.from(deliveries.keys(), (partition) => setUpWrite(survey, topic, partition))
   const readable = [...setUp, ...(survey.writes.get(topic) ?? [])]
     .filter(({ error }) => error === undefined)
     .filter((write) => !(isReadCommitted && obstacleOf(survey, write)?.isInTransaction))
 
   const receipts: Receipt[] = []
-  for (const [partition, writes] of groupBy(readable, (write) => write.partition)) {
+  for (const [partition, writes] of Map.groupBy(readable, (write) => write.partition)) {
     const committed = committedOffsetOf(survey, consumer, topic, partition)
     const sweep = new DeliverySweep(deliveries.get(partition) ?? [])
     for (const write of writes.toSorted((a, b) => a.offset - b.offset)) {

@@ -1,7 +1,7 @@
 // The state of a failed test: its writes, its consumers, and the services that they belong to. It
 // reads the logs directly, because a request of the fixture could change findings.
 import { maxOf } from '../../../base/arrays.ts'
-import { getOrCreate, groupBy } from '../../../base/maps.ts'
+import { getOrCreate } from '../../../base/maps.ts'
 import { FIXTURE_CLIENT_ID, isInternalClient } from '../../telemetry/own-clients.ts'
 import type { Journal, LogOf, Write } from '../clients/journal.ts'
 import type { JsonOf } from '../schemas/schema-decoder.ts'
@@ -49,7 +49,7 @@ export class Survey {
     const shown = (part ?? journal.writes).filter(
       ({ topic, clientId }) => isShown(topic) && !isInternalClient(clientId),
     )
-    this.writes = groupBy(distinctWrites(shown), ({ topic }) => topic)
+    this.writes = Map.groupBy(distinctWrites(shown), ({ topic }) => topic)
     this.consumers = consumersOf(journal, isShown)
   }
 

@@ -15,10 +15,10 @@ const content = fc.oneof(
   text.map((each) => ({ text: each })),
 )
 
-test('resends an unedited record unchanged', () => {
+test('resends an unedited record unchanged', async () => {
   const headers = fc.array(fc.tuple(text, content), { maxLength: 3 })
   const record = fc.record({ key: content, value: content, headers })
-  fc.assert(
+  await fc.assert(
     fc.property(record, (each) => {
       expect(draftsOf(formOf(each))).toEqual([{ ...each, partition: null, timestamp: null }])
     }),

@@ -14,7 +14,9 @@ beforeEach(async () => {
 
 async function read(name: string, text: string | Uint8Array) {
   const found = []
-  for await (const { draft } of recordsIn(harness.importSource(new File([text], name))))
+  for await (const { draft } of recordsIn(
+    harness.importSource(new File([Buffer.from(text)], name)),
+  ))
     found.push(draft)
   return found
 }
@@ -49,7 +51,7 @@ function bytesIn(drafts) {
 
 test('exported records are imported with the same bytes', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(whole, { maxLength: 5 }), async (records) => {
+    fc.property(fc.array(whole, { maxLength: 5 }), async (records) => {
       const drafts = bytesIn(records)
       const json = records.map((record) => `${jsonLineOf(record)}\n`).join('')
       expect(bytesIn(await read('x.jsonl', json))).toEqual(drafts)

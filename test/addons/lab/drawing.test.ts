@@ -39,7 +39,7 @@ async function lessonAfter(number: string, done: number) {
   return { lab, view: lab.view, recording, steps, act, pass }
 }
 
-test('a row has every offset once and in order, keeps what it must, and fits its width', () => {
+test('a row has every offset once and in order, keeps what it must, and fits its width', async () => {
   const offsets = fc.uniqueArray(fc.nat(60), { maxLength: 8 })
   const requests = fc.record({
     from: fc.nat(10),
@@ -69,7 +69,7 @@ test('a row has every offset once and in order, keeps what it must, and fits its
       assert.ok(leftPx + own.length * (row.cellPx + GAP_PX) - GAP_PX <= widthPx)
     if (kept.length === 0 && bases.length === 0) assert.ok(lines.length <= maxLines)
   }
-  fc.assert(fc.property(requests, holds), { seed: 1, numRuns: 2000 })
+  await fc.assert(fc.property(requests, holds), { seed: 1, numRuns: 2000 })
 })
 
 test.each([

@@ -23,10 +23,10 @@ test.each([
   expect(fieldText(json, field.split('.'))).toEqual(text)
 })
 
-test('extracts the same fields as JSON.parse for values that JavaScript can represent', () => {
+test('extracts the same fields as JSON.parse for values that JavaScript can represent', async () => {
   const value = jsonValue({ maxDepth: 3 })
   const spaces = constantFrom(0, 1, '\t')
-  assert(
+  await assert(
     property(dictionary(string(), value), spaces, (all, space) => {
       const json = JSON.stringify(all, null, space)
       for (const [name, expected] of Object.entries(JSON.parse(json) as object)) {

@@ -9,7 +9,7 @@ const levels = (...names) => fc.array(fc.constantFrom(...names), { minLength: 1,
 
 test.each(sampleAt([1], ['', 'x/x/x/x/x/x/x/']))(
   'finds what a scan finds below "%s", in order',
-  (prefix) => {
+  async (prefix) => {
     const steps = fc.tuple(
       levels('a', 'b', ''),
       fc.boolean(),
@@ -32,6 +32,6 @@ test.each(sampleAt([1], ['', 'x/x/x/x/x/x/x/']))(
         )
       }
     })
-    fc.assert(property)
+    await fc.assert(property)
   },
 )

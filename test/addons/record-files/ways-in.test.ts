@@ -107,11 +107,11 @@ const dump = fc
   })
 const chunkBytes = fc.integer({ min: 3, max: 300 })
 const RUNS = { seed: 1, numRuns: sampleSize(150) }
-const [RECORD] = fc.sample(record, { seed: 1, numRuns: 1 })
+const [RECORD] = await fc.sample(record, { seed: 1, numRuns: 1 })
 
 test('restores the records of every dump', async () => {
   await fc.assert(
-    fc.asyncProperty(dump, chunkBytes, async ({ records, bytes }, size) => {
+    fc.property(dump, chunkBytes, async ({ records, bytes }, size) => {
       expect(await read(bytes, {}, size)).toMatchObject({ records })
     }),
     RUNS,
@@ -132,7 +132,7 @@ test.each(['utf-16le', 'utf-16be'])(
 
 test('restores a dump that is longer than the sample from which its layout is detected', async () => {
   await fc.assert(
-    fc.asyncProperty(dump, chunkBytes, async ({ records, encode }, size) => {
+    fc.property(dump, chunkBytes, async ({ records, encode }, size) => {
       const long = [...records, { ...RECORD, value: '€'.repeat(33_000) }, ...records]
       expect(await read(encode(long), {}, 1000 + size * 250)).toMatchObject({ records: long })
     }),
@@ -143,7 +143,7 @@ test('restores a dump that is longer than the sample from which its layout is de
 test('agrees on the records, notices or error of a damaged or misdeclared file', async () => {
   const format = fc.constantFrom('records', 'values', 'table', 'lines', 'kcat', 'rpk')
   await fc.assert(
-    fc.asyncProperty(dump, format, fc.nat(400), chunkBytes, async ({ bytes }, name, cut, size) => {
+    fc.property(dump, format, fc.nat(400), chunkBytes, async ({ bytes }, name, cut, size) => {
       await read(bytes.subarray(0, Math.max(4, bytes.length - cut)), { format: name }, size)
     }),
     RUNS,
@@ -177,7 +177,7 @@ test('reads joined CSV files like the separate files, in any order of columns', 
   const columns = fc.shuffledSubarray(['key', 'value', 'partition'], { minLength: 3 })
   const files = fc.array(fc.tuple(fc.constantFrom('', '\uFEFF'), columns, record), { minLength: 2 })
   await fc.assert(
-    fc.asyncProperty(files, chunkBytes, async (parts, size) => {
+    fc.property(files, chunkBytes, async (parts, size) => {
       const content = parts
         .map(([mark, names, row]) => mark + csv([names, names.map((name) => row[name])]))
         .join('')

@@ -53,7 +53,10 @@ export async function readEveryWay(
     }
   })
   const page = await resultOf(async (records, notices) => {
-    const source = { ...harness.importSource(new File([bytes], 'data'), form), chunkBytes }
+    const source = {
+      ...harness.importSource(new File([Buffer.from(bytes)], 'data'), form),
+      chunkBytes,
+    }
     for await (const { draft } of recordsIn(source, (notice) => notices.push(notice)))
       records.push(toOutgoingRecord(draft))
   })

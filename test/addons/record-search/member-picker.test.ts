@@ -15,12 +15,14 @@ function parsed(text: string) {
   return Object.fromEntries(members.filter(([name]) => NAMES.includes(name)))
 }
 
-test('picks the members of generated objects', () => {
+test('picks the members of generated objects', async () => {
   const names = fc.constantFrom('a', 'ab', 'abc', 'b', '')
   const objects = fc.dictionary(names, fc.jsonValue({ maxDepth: 4, stringUnit: 'binary' }), {
     minKeys: 1,
   })
-  for (const [i, object] of fc.sample(objects, { seed: 1, numRuns: sampleSize(300) }).entries()) {
+  for (const [i, object] of (
+    await fc.sample(objects, { seed: 1, numRuns: sampleSize(300) })
+  ).entries()) {
     const text = JSON.stringify(object, null, i % 2)
     assert.deepEqual(pickMembers(Buffer.from(text), NAMES), parsed(text), text)
   }

@@ -50,7 +50,7 @@ function serializations({ id, at, s }) {
   ]
 }
 
-test('a search agrees with the values in every serialization', () => {
+test('a search agrees with the values in every serialization', async () => {
   const value = fc.record({
     id: fc
       .tuple(fc.constantFrom(0n, 2n ** 60n, -(2n ** 53n)), fc.bigInt(-2n, 2n))
@@ -94,7 +94,7 @@ test('a search agrees with the values in every serialization', () => {
       ]).toEqual([criteria, found.map(() => expected), []])
     }
   })
-  fc.assert(agrees, { seed: 1, numRuns: sampleSize(200) })
+  await fc.assert(agrees, { seed: 1, numRuns: sampleSize(200) })
 })
 
 test.each([

@@ -30,10 +30,10 @@ test('a new member gets its share of every sub-topology, and the others keep the
   ).toEqual(both)
 })
 
-test('each task has one owner, and task counts differ by at most one per sub-topology', () => {
+test('each task has one owner, and task counts differ by at most one per sub-topology', async () => {
   const counts = array(integer({ min: 0, max: 9 }), { minLength: 1, maxLength: 4 })
   const shape = record({ counts, members: integer({ min: 1, max: 5 }), seed: nat() })
-  assert(
+  await assert(
     property(shape, ({ counts, members, seed }) => {
       const tasks = counts.flatMap((count, part) =>
         Array.from({ length: count }, (_, partition) => `${part}_${partition}`),

@@ -6,8 +6,8 @@ const serde = Serdes.json()
 const read = (text: string) => serde.deserialize(Buffer.from(text))
 const write = (value: unknown) => Buffer.from(serde.serialize(value)).toString()
 
-test('an integer of any size is written back with its digits', () => {
-  fc.assert(
+test('an integer of any size is written back with its digits', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(-(10n ** 30n), 10n ** 30n), fc.nat(25), (integer, shift) => {
       const digits = String(integer / 10n ** BigInt(shift))
       const text = `{"id":${digits},"text":"${digits}","list":[${digits},1.5]}`
@@ -17,8 +17,8 @@ test('an integer of any size is written back with its digits', () => {
   )
 })
 
-test('a number that was stored is a number again, however large', () => {
-  fc.assert(
+test('a number that was stored is a number again, however large', async () => {
+  await fc.assert(
     fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (sum) => {
       expect(read(write({ sum }))).toEqual({ sum: sum + 0 })
     }),

@@ -34,8 +34,8 @@ async function latest(stage: VirtualStage): Promise<Map<string, number>> {
 const totalOf = async (stage: VirtualStage) =>
   [...(await latest(stage)).values()].reduce((a, b) => a + b, 0)
 
-test('the deferred times are few, and keep the first and the last', () => {
-  fc.assert(
+test('the deferred times are few, and keep the first and the last', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(), { minLength: 1, maxLength: 200, size: 'max' }), (times) => {
       const deferred = new DeferredTimes(() => undefined)
       for (const time of times) deferred.add(time)

@@ -2,13 +2,13 @@ import { array, assert, constant, integer, oneof, property, record } from 'fast-
 import { expect, test } from 'vitest'
 import { VersionedMap } from '../../../src/broker/controller/versioned-map.ts'
 
-test('a published version is unaffected by later changes to the map', () => {
+test('a published version is unaffected by later changes to the map', async () => {
   const step = oneof(
     record({ set: integer({ min: 0, max: 5 }), value: integer() }),
     record({ delete: integer({ min: 0, max: 5 }) }),
     constant('publish' as const),
   )
-  assert(
+  await assert(
     property(array(step, { maxLength: 60 }), (steps) => {
       const map = new VersionedMap<number, number>()
       const model = new Map<number, number>()

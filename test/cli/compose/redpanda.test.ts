@@ -79,7 +79,7 @@ test('any combination of listener names starts, and every address is advertised 
   const flag = (name: string, host: string, all: string[]) =>
     all.map((one, i) => `--${name}=${one && `${one}://`}${host}:${9092 + i}`)
   await fc.assert(
-    fc.asyncProperty(names, names, async (bound, advertised) => {
+    fc.property(names, names, async (bound, advertised) => {
       const flags = [
         ...flag('kafka-addr', '0.0.0.0', bound),
         ...flag('advertise-kafka-addr', 'shop', advertised),

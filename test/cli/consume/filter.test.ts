@@ -47,7 +47,7 @@ test('prints the first N records that JavaScript would select', async () => {
     key: fc.option(fc.constantFrom('a', 'Ab', 'c')),
     value: fc.option(fc.record({ n: fc.nat(9), city: fc.constantFrom('Zürich', 'Oslo') })),
   })
-  const records = fc.sample(record, { seed: 1, numRuns: 200 })
+  const records = await fc.sample(record, { seed: 1, numRuns: 200 })
   const { filter } = await withRecords(records)
   const cases = {
     'value.n > 4 && key != null': ({ key, value }) => value?.n > 4 && key !== null,

@@ -51,7 +51,7 @@ export class RawClient {
     this.#timeoutMs = timeoutMs
     this.#socket = socket
     socket.setNoDelay(true)
-    socket.on('data', (chunk) => this.#receive(chunk))
+    socket.on('data', (chunk: Buffer) => this.#receive(chunk))
     socket.on('error', () => this.#closed())
     socket.on('close', () => this.#closed())
   }

@@ -5,10 +5,9 @@ import module from 'node:module'
 import path from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
-if (Number.parseInt(process.versions.node) >= 26) module.registerHooks({ load })
-else if (!import.meta.url.endsWith('?hooks')) module.register(`${import.meta.url}?hooks`)
+module.registerHooks({ load })
 
-export function load(url, context, next) {
+function load(url, context, next) {
   if (!url.endsWith('.ts')) return next(url, context)
   const copy = path.join(process.env.MUTATION_SOURCES, path.relative('.', fileURLToPath(url)))
   return next(existsSync(copy) ? pathToFileURL(copy).href : url, context)

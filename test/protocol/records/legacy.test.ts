@@ -58,10 +58,10 @@ describe('readMessageSet', () => {
     }
   })
 
-  test('rejects a v2 record batch and arbitrary bytes without throwing', () => {
+  test('rejects a v2 record batch and arbitrary bytes without throwing', async () => {
     const { bytes } = goldenBatch('none edge records')
     expect(readMessageSet(bytes, codecs, CAP)).toMatchObject({ error: 'CORRUPT_MESSAGE' })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (noise) => {
         const result = readMessageSet(noise, codecs, CAP)
         expect(Array.isArray(result)).toBe(noise.length === 0)

@@ -8,7 +8,7 @@ import { seededRandom } from '../../../base/random.ts'
 import { BatchView, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { Codecs, StreamingDecoder } from '../../../protocol/records/compression/codecs.ts'
-import { zstdEncode } from '../../../protocol/records/compression/zstd-encode.ts'
+import { zstdEncode } from './compression/zstd-frame.ts'
 import { decodeRecords, recordBytes, smallRecordBytes } from '../../../protocol/records/decode.ts'
 import { batchWith, rewriteRecords } from '../../../protocol/records/rewrite.ts'
 import { streamRecords } from '../../../protocol/records/record-stream.ts'
@@ -52,13 +52,13 @@ describe('chunked decompression', () => {
 
   test.each(COMPRESSING)(
     'matches one-shot decompression, including its size limit (codec %i)',
-    (codec) => {
+    async (codec) => {
       const words = ['Apache', ' record', '\n', '1234', ' offset ', '\0']
       const some = fc.array(
         fc.tuple(fc.constantFrom(...words), fc.integer({ min: 1, max: 20_000 })),
         { minLength: 1, maxLength: 6 },
       )
-      fc.assert(
+      await fc.assert(
         fc.property(some, fc.integer({ min: 0, max: 2 ** 31 }), (runs, seed) => {
           const random = seededRandom(seed)
           const text = runs.map(([word, times]) => word.repeat(times))
@@ -77,8 +77,7 @@ describe('chunked decompression', () => {
     'decompresses 24 MB in a few MB of memory and stops at the limit (codec %i)',
     (codec) => {
       const text = Buffer.alloc(24 * MB, 'some text, ')
-      // Use the portable encoder so that the frame is the same on every Node version. The zstd of
-      // newer versions requests a larger window.
+      // The zstd of node:zlib requests a larger window.
       const packed = codec === ZSTD ? zstdEncode(text) : codecs.compress(codec, text)
       const all = inPieces(codec, packed, 24 * MB)
       expect([all.fault, all.output.length]).toEqual([undefined, 24 * MB])

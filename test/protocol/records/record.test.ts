@@ -106,8 +106,8 @@ describe('buildBatch', () => {
     ),
   })
 
-  test.each([0, 1, 2, 3, 4])('round-trips through decodeRecords with codec %i', (codec) => {
-    fc.assert(
+  test.each([0, 1, 2, 3, 4])('round-trips through decodeRecords with codec %i', async (codec) => {
+    await fc.assert(
       fc.property(fc.array(anyRecord, { minLength: 1, maxLength: 20 }), (records) => {
         const batch = buildBatch(records, { baseOffset: 7, codec }, codecs)
         expect(new BatchView(batch).codec).toBe(codec)
@@ -185,8 +185,8 @@ describe('RecordCursor', () => {
     expect(cursor.timestampDelta).toBe(Infinity)
   })
 
-  test('stays within its bounds on arbitrary bytes', () => {
-    fc.assert(
+  test('stays within its bounds on arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.integer({ min: 0, max: 9 }), (noise, n) => {
         const cursor = new RecordCursor().at(noise, 0, noise.length, n)
         while (cursor.next()) {

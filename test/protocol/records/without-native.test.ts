@@ -5,13 +5,10 @@ import { decodeRecords } from '../../../protocol/records/decode.ts'
 import { optionalModule } from '../../../protocol/records/native.ts'
 import { goldenBatches } from './golden.ts'
 
-// As if no optional dependency were installed and zlib had no zstd.
+// As if no optional dependency were installed.
 vi.mock('../../../protocol/records/native.ts', async (original) => ({
   ...(await original<typeof import('../../../protocol/records/native.ts')>()),
   optionalModule: vi.fn(() => undefined),
-}))
-vi.mock('../../../protocol/records/compression/zstd-native.ts', () => ({
-  nativeZstdCompress: () => undefined,
 }))
 
 const CAP = 16 * 1024 * 1024
@@ -24,14 +21,6 @@ test.each(modern)(
     expect(decodeRecords(bytes, new Codecs(), CAP)).toHaveLength(batches[0]!.recordCount)
   },
 )
-
-test('the output of the portable zstd encoder round-trips', () => {
-  const codecs = new Codecs()
-  const bytes = Buffer.from('the portable form, again and again; '.repeat(9000))
-  const packed = codecs.compress(4, bytes)
-  expect(packed.length).toBeLessThan(bytes.length / 50)
-  expect(Buffer.compare(codecs.decompress(4, packed, CAP) as Uint8Array, bytes)).toBe(0)
-})
 
 test('tries to load the native CRC module exactly once', () => {
   expect(optionalModule).toHaveBeenCalledExactlyOnceWith('@node-rs/crc32')

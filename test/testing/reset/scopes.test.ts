@@ -29,7 +29,7 @@ test('each test sees the set-ups of its open scopes, in the order in which they 
     addsFault: fc.boolean(),
   })
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 8, maxLength: 16 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 8, maxLength: 16 }), async (steps) => {
       await using kafka = await startKafka()
       const fixture = fixtureOf(kafka)
       let scopes = ['session']

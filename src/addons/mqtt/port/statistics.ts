@@ -2,7 +2,6 @@
 // Mosquitto. A new subscription receives all values as retained messages, and then each value that
 // changes. The statistics are not stored in Kafka.
 import type { Alarm, Clock } from '../../../../base/clock.ts'
-import { groupBy } from '../../../../base/maps.ts'
 import type { OutgoingMessage, Subscription } from './inbox.ts'
 import type { LinkCounts } from '../protocol/packet-link.ts'
 import { NO_PROPERTIES } from '../protocol/properties.ts'
@@ -136,7 +135,7 @@ export class Statistics {
     const values = this.#values()
     for (const [topic, value] of values) {
       if (this.#published.get(topic) === value) continue
-      const found = groupBy(
+      const found = Map.groupBy(
         this.#options.subscriptions.match(topic).keys(),
         (one) => one.subscriber,
       )

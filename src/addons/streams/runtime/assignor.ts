@@ -2,7 +2,6 @@
 // assignment is balanced, and it is sticky because moving a task means restoring its state. A task
 // without an owner goes to a member that has a copy of its state, if possible.
 import { maxOf, pushAll } from '../../../../base/arrays.ts'
-import { groupBy } from '../../../../base/maps.ts'
 import type { Assignor } from '../../../client/index.ts'
 import type { Plan } from './plan.ts'
 import type { Job, TopologyConflicts } from './topology-conflicts.ts'
@@ -45,7 +44,7 @@ export function assignTasks(
   members: readonly Member[],
 ): Map<string, string[]> {
   const given = new Map(members.map(({ id }) => [id, [] as string[]]))
-  const parts = groupBy(tasks, (task) => task.slice(0, task.indexOf('_')))
+  const parts = Map.groupBy(tasks, (task) => task.slice(0, task.indexOf('_')))
   for (const part of parts.values()) {
     const load = (id: string) => given.get(id)!.length
     const orphans = part.filter((task) => !members.some(({ active }) => active.includes(task)))

@@ -12,7 +12,7 @@
 // because its upstream tasks take turns in timestamp order (see task-group.ts).
 import { maxOf, minOf } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
-import { getOrCreate, groupBy } from '../../../../base/maps.ts'
+import { getOrCreate } from '../../../../base/maps.ts'
 import { committedOffsetsAndMetadata } from '../../../client/group-offsets.ts'
 import { type Client, EARLIEST, LAST_STABLE, LATEST, listOffsets } from '../../../client/index.ts'
 import { hasWindows } from '../stream-time.ts'
@@ -149,7 +149,7 @@ export class Watermarks {
       )
       return minOf([highest, ...(await Promise.all(upstream))])
     }
-    for (const [part, tasks] of groupBy(waiting.keys(), (task) => task.part)) {
+    for (const [part, tasks] of Map.groupBy(waiting.keys(), (task) => task.part)) {
       const inflow = await inflowOf(part)
       const ends = await this.#endsOf(part, tasks)
       for (const [i, task] of tasks.entries())

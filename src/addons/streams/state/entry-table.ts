@@ -29,7 +29,7 @@ const REFERENCE_BYTES = 100
 const MIN_SLOTS = 16
 const MIN_ROW_BYTES = 512
 const SMALL_ROW_BYTES = 1024 * 1024
-/** The maximum length of a Buffer in Node 20. */
+/** Positions in the rows have 32 bits. */
 const MAX_ROW_BYTES = 2 ** 32
 
 /** Short strings are copied into their rows. Other values are kept by reference. */

@@ -1,6 +1,6 @@
 // Combines the tracked connections and the coordinator's groups into the clients of the reports.
 // A client is a group, or a `Source` of traffic that cannot be matched with a group.
-import { getOrCreate, groupBy } from '../../../../base/maps.ts'
+import { getOrCreate } from '../../../../base/maps.ts'
 import type { FlowService } from '../../../telemetry/flow.ts'
 import type { MetadataImage, TopicImage } from '../../../broker/controller/image.ts'
 import { isInternalTopic } from '../../../broker/handlers/metadata/internal-topics.ts'
@@ -239,7 +239,7 @@ function settleByService(reader: Reader): void {
 
 /** Appends #1, #2 and so on to the names that several clients share. Returns the clients. */
 function numberEqualNames(clients: readonly Client[]): Client[] {
-  const namesakes = [...groupBy(clients, ({ name }) => name).values()]
+  const namesakes = [...Map.groupBy(clients, ({ name }) => name).values()]
   for (const same of namesakes.filter(({ length }) => length > 1)) {
     for (const [i, client] of same.entries()) client.name += ` #${i + 1}`
   }
@@ -249,7 +249,7 @@ function numberEqualNames(clients: readonly Client[]): Client[] {
 /** Numbers the services that share a name, in the order of their IDs. */
 function numberEqualServices(clients: readonly Client[]): void {
   const services = new Set(clients.flatMap(({ service }) => service ?? []))
-  const byName = groupBy(services, ({ name }) => name)
+  const byName = Map.groupBy(services, ({ name }) => name)
   for (const client of clients) {
     if (client.service === undefined) continue
     const { id, name } = client.service

@@ -3,7 +3,6 @@
 // Topic names, keys and the start of values are compared, with UUIDs, long numbers, hexadecimal IDs
 // and dates masked. These records do not count: those of the fixture and of spared clients, aborted
 // transactions, a producer's retries after 'lost-ack', and internal topics.
-import { groupBy } from '../../../../base/maps.ts'
 import { alignTopics, type Records } from './align-topics.ts'
 import type { RecordCount, TopicOutput } from './output-log.ts'
 
@@ -105,7 +104,7 @@ function changeOf(tallies: readonly Tally[]): OutputDifference['change'] {
 
 /** Values may differ in each run, as with a measured duration. Fixed keys still show a copy. */
 function repeatsOnlyKeys(tallies: readonly Tally[]): boolean {
-  const byKey = groupBy(tallies, ({ key }) => key)
+  const byKey = Map.groupBy(tallies, ({ key }) => key)
   const changed = Array.from(byKey, ([key, same]) => ({ key, ...sumOf(same) })).filter(hasChanged)
   const isFixed = (key: string | null): boolean => key !== null && !key.includes('*')
   return changed.length > 0 && changed.every((tally) => isFixed(tally.key) && isDuplicated(tally))

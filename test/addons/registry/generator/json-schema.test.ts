@@ -142,9 +142,9 @@ const { schema: anySchema } = fc.letrec<{ schema: object }>((tie) => {
   }
 })
 
-fullTest('generates a valid value or reports an error for random schemas', () => {
+fullTest('generates a valid value or reports an error for random schemas', async () => {
   let served = 0
-  for (const part of fc.sample(anySchema, { seed: 1, numRuns: sampleSize(200, 40) })) {
+  for (const part of await fc.sample(anySchema, { seed: 1, numRuns: sampleSize(200, 40) })) {
     const schema = JSON.parse(JSON.stringify(object({ field: part })))
     try {
       check(schema, values('JSON', schema, { count: 5 }))

@@ -5,7 +5,7 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Codecs, StreamingDecoder } from '../../../../protocol/records/compression/codecs.ts'
 import { xxh32 } from '../../../../protocol/records/compression/xxh32.ts'
-import { zstdEncode } from '../../../../protocol/records/compression/zstd-encode.ts'
+import { zstdCompress } from '../../../../protocol/records/compression/zstd.ts'
 import { runsOf } from '../../../support/seeds.ts'
 import { seededRandom } from '../../../../base/random.ts'
 import { STRIDE } from '../../../support/sample.ts'
@@ -113,7 +113,7 @@ describe.each(COMPRESSING)('compress and decompress, codec %i', (codec) => {
     },
   )
 
-  test('round-trips arbitrary bytes', () => {
+  test('round-trips arbitrary bytes', async () => {
     const pieces = fc.array(
       fc.oneof(
         fc.uint8Array({ maxLength: 200 }),
@@ -123,7 +123,7 @@ describe.each(COMPRESSING)('compress and decompress, codec %i', (codec) => {
       ),
       { maxLength: 30 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(pieces, (some) => {
         const bytes = Buffer.concat([...some, ...some])
         expect(decompressed(codec, codecs.compress(codec, bytes)).equals(bytes)).toBe(true)
@@ -158,9 +158,9 @@ describe.each(COMPRESSING)('compress and decompress, codec %i', (codec) => {
     }
   })
 
-  test('handles arbitrary bytes after a valid header', () => {
+  test('handles arbitrary bytes after a valid header', async () => {
     const header = Buffer.from(codecs.compress(codec, text(300))).subarray(0, 20)
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 200 }),
         fc.integer({ min: 0, max: 20 }),
@@ -205,7 +205,7 @@ describe('decompression bombs', () => {
     ['snappy that says so', 2, () => Buffer.from('ffffffff0f000000', 'hex')],
     ['snappy in many blocks', 2, () => codecs.compress(2, zeros)],
     ['lz4', 3, lz4Bomb],
-    ['zstd that says so', 4, () => zstdEncode(zeros)],
+    ['zstd that says so', 4, () => zstdCompress(zeros)],
     ['zstd of runs', 4, () => zstdRunBomb(1000)],
     ['zstd of runs in many frames', 4, () => Buffer.concat(Array(20).fill(zstdRunBomb(50)))],
   ]

@@ -42,8 +42,8 @@ export const process = {
   platform: 'browser',
   arch: 'wasm',
   pid: 1,
-  versions: { node: '20.19.0' },
-  version: 'v20.19.0',
+  versions: { node: '26.0.0' },
+  version: 'v26.0.0',
   memoryUsage: () => ({ rss: 0, heapUsed: 0, external: 0, arrayBuffers: 0 }),
   getBuiltinModule: (name: string): never => {
     throw new Error(`The module ${name} is not available in a browser`)

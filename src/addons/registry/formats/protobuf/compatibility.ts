@@ -1,6 +1,5 @@
 // Checks whether one Protobuf schema can read data written with another, using the rules of
 // Confluent's registry. Fields are matched by number and messages by name. Enums may change freely.
-import { groupBy } from '../../../../../base/maps.ts'
 import type { Mismatch, Incompatibility, ComparisonLabels } from '../comparison.ts'
 import { addNestedMismatches, asIncompatibilities, WorkBudget } from '../comparison.ts'
 import { type LinkedField, mapEntryOf, type MessageType, type ProtoSchema } from './link.ts'
@@ -97,10 +96,10 @@ class Comparison {
   #oneofs(reader: MessageType, writer: MessageType): Mismatch[] {
     const found: Mismatch[] = []
     const oneofOf = (field: LinkedField) => field.declaration.oneof?.name
-    const read = groupBy(reader.fields.values(), oneofOf)
+    const read = Map.groupBy(reader.fields.values(), oneofOf)
     for (const [name, fields] of read) {
       const known = fields.flatMap(({ number }) => writer.fields.get(number) ?? [])
-      const origins = [...groupBy(known, (field) => oneofOf(field) ?? field).values()]
+      const origins = [...Map.groupBy(known, (field) => oneofOf(field) ?? field).values()]
       if (name === undefined || origins.length < 2) continue
       const moved = known.filter((field) => oneofOf(field) === undefined).length
       found.push({
@@ -111,7 +110,7 @@ class Comparison {
           `${this.#labels.writer} can set both fields`,
       })
     }
-    for (const [name, fields] of groupBy(writer.fields.values(), oneofOf)) {
+    for (const [name, fields] of Map.groupBy(writer.fields.values(), oneofOf)) {
       const gone = fields.filter(({ number }) => !reader.fields.has(number))
       // A oneof may be removed as a whole.
       if (name === undefined || (gone.length === fields.length && !read.has(name))) continue

@@ -1,6 +1,5 @@
 // Converts a decoded FileDescriptorProto to the declarations of the equivalent .proto file. Every
 // name is validated, because it is later written into .proto text.
-import { groupBy } from '../../../../../base/maps.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
 import { InvalidSchema, quoted } from '../errors.ts'
 import { camelCase } from './link.ts'
@@ -85,7 +84,7 @@ class Reader {
       options: optionsOf(oneof),
     }))
     for (const field of listOf(json, 'field')) fields?.push(this.#field(field, oneofs, take))
-    const extensions = groupBy(listOf(json, 'extension'), (field) =>
+    const extensions = Map.groupBy(listOf(json, 'extension'), (field) =>
       nameOf(field, 'extendee', DOTTED),
     )
     const extended = [...extensions].map(([type, same]): Extend => {

@@ -1,6 +1,5 @@
 // Converts between a .proto file and its FileDescriptorProto. The Python, Go and JavaScript
 // serializers send and request schemas in this form, and protoc uses it in descriptor files.
-import { groupBy } from '../../../../../base/maps.ts'
 import { RecordCursor } from '../cursor.ts'
 import { floatOf, integerJson } from '../numbers.ts'
 import { LOSSLESS } from '../representation.ts'
@@ -225,7 +224,7 @@ class Writer {
         ? this.#schema.resolveExtension(first.slice(1, -1), scope)
         : type.names.get(first)
     const json: JsonObject = new Map()
-    for (const [field, same] of groupBy(options, fieldOf)) {
+    for (const [field, same] of Map.groupBy(options, fieldOf)) {
       if (field === undefined) continue
       const value = this.#value(mergeValues(same.map(nestedValue), field), field)
       const alone = new Map([[field.name, value]])

@@ -1,7 +1,6 @@
 // Formats a .proto file in the layout that Confluent's registry stores and uses to look up known
 // schemas. The normalized form also sorts declarations and fully qualifies type names.
 import { compareTexts } from '../../../../../base/arrays.ts'
-import { groupBy } from '../../../../../base/maps.ts'
 import { InvalidSchema, MAX_TOTAL_LENGTH } from '../errors.ts'
 import { mapEntryOf, type LinkedField, type ProtoSchema } from './link.ts'
 import { escapeLiteral } from './string-literals.ts'
@@ -31,7 +30,7 @@ export function mergeValues(
   if (typeof type === 'string' || type.kind === 'enum') return values.at(-1)!
   const all = values.flatMap((value) => (value.kind === 'message' ? [...value.entries] : []))
   const entries = new Map<string, OptionValue>()
-  for (const [key, same] of groupBy(all, ([name]) => name)) {
+  for (const [key, same] of Map.groupBy(all, ([name]) => name)) {
     entries.set(
       key,
       mergeValues(
@@ -95,7 +94,7 @@ class Writer {
     this.#block(head, () => {
       this.#section(this.#reserved(message.reserved, MAX_FIELD_NUMBER), (line) => this.#line(line))
       this.#optionSection(message.options)
-      const oneofs = groupBy(this.#byNumber(message.fields), (field) => field.oneof)
+      const oneofs = Map.groupBy(this.#byNumber(message.fields), (field) => field.oneof)
       const plain = oneofs.get(undefined) ?? []
       oneofs.delete(undefined)
       this.#section(
@@ -165,9 +164,11 @@ class Writer {
   #extends(container: Container): void {
     const all = !this.#isNormalized
       ? container.extends
-      : [...groupBy(container.extends, ({ type }) => this.#typeName(type))].map(([type, same]) => {
-          return { type, fields: same.flatMap(({ fields }) => fields) }
-        })
+      : [...Map.groupBy(container.extends, ({ type }) => this.#typeName(type))].map(
+          ([type, same]) => {
+            return { type, fields: same.flatMap(({ fields }) => fields) }
+          },
+        )
     this.#section(all, ({ type, fields }) => {
       this.#block(`extend ${type}`, () =>
         this.#section(this.#byNumber(fields), (field) => this.#field(field)),
@@ -226,7 +227,7 @@ class Writer {
     })
     const bare = ({ name }: { name: string }) => name.replaceAll(/[()]/g, '')
     resolved.sort((a, b) => compareTexts(bare(a), bare(b)))
-    return [...groupBy(resolved, ({ name }) => name)].flatMap(([name, same]) => {
+    return [...Map.groupBy(resolved, ({ name }) => name)].flatMap(([name, same]) => {
       const { field } = same[0]!
       const values = same.map(({ value }) => value)
       return (field?.isRepeated === false ? [mergeValues(values, field)] : values).map((each) =>

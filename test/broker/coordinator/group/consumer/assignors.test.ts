@@ -88,8 +88,8 @@ function kept(before: Assignment, after: Assignment): number {
 }
 
 describe('uniform', () => {
-  test('is balanced and sticky with identical subscriptions', () => {
-    fc.assert(
+  test('is balanced and sticky with identical subscriptions', async () => {
+    await fc.assert(
       fc.property(SOME_TOPICS, SOME_COUNTS, fc.integer({ min: 1, max: 7 }), (topics, counts, n) => {
         const partitionCount = (id: string): number => counts[id as 'u']
         const names = Array.from({ length: n + 1 }, (_, i) => `m${i}`)
@@ -113,8 +113,8 @@ describe('uniform', () => {
     )
   })
 
-  test('is as balanced as different subscriptions allow', () => {
-    fc.assert(
+  test('is as balanced as different subscriptions allow', async () => {
+    await fc.assert(
       fc.property(
         fc.array(SOME_TOPICS, { minLength: 1, maxLength: 6 }),
         SOME_COUNTS,

@@ -76,8 +76,8 @@ const WORLD = fc.record({
   standbyReplicas: fc.nat(2),
 })
 
-test('assigns each task once, places standbys in other processes and balances load', () => {
-  fc.assert(
+test('assigns each task once, places standbys in other processes and balances load', async () => {
+  await fc.assert(
     fc.property(WORLD, ({ tasks, processes, left, standbyReplicas }) => {
       const options = { stateful: 'xy', standbyReplicas }
       const all = processes.flatMap((threads, process) =>
