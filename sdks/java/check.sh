@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Lints and tests both Java jars. Needs JDK 17 or newer, and Maven. Arguments are passed to Maven.
+# Lints and tests both Java jars. Needs JDK 25 and Maven 3.10. Arguments are passed to Maven.
 # The tests with Spring are in spring-tests/run.sh.
 set -euo pipefail
 cd "$(dirname "$0")"

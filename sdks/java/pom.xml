@@ -15,10 +15,10 @@
   </licenses>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.build.timestamp.format>yyyyMMddHHmmssSSS</maven.build.timestamp.format>
-    <junit.version>5.12.2</junit.version>
+    <junit.version>6.1.3</junit.version>
   </properties>
 
   <!-- No dependency reaches the projects that use this jar: they bring their own JUnit and Spring. -->
@@ -32,13 +32,13 @@
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-test</artifactId>
-      <version>6.2.19</version>
+      <version>7.1.1</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.springframework.kafka</groupId>
       <artifactId>spring-kafka</artifactId>
-      <version>3.3.16</version>
+      <version>4.2.1</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -50,13 +50,13 @@
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>
-      <version>1.12.2</version>
+      <version>${junit.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-nop</artifactId>
-      <version>1.7.36</version>
+      <version>2.0.20</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -71,16 +71,16 @@
     <plugins>
       <plugin>
         <artifactId>maven-clean-plugin</artifactId>
-        <version>3.4.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.5.1</version>
+        <version>3.8.1</version>
         <executions>
           <execution>
             <id>bundle-runtime</id>
@@ -99,7 +99,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
           <proc>none</proc>
@@ -113,14 +113,17 @@
             <id>default-compile</id>
             <configuration>
               <excludes><exclude>**/probe/**</exclude></excludes>
+              <!-- Otherwise javac would also compile the probe's classes that this code uses. -->
+              <implicit>none</implicit>
             </configuration>
           </execution>
-          <!-- The probe also runs in the tests of projects that use an older Java. -->
+          <!-- `samsa run` loads the probe into every JVM of a build, including the older JDK that a
+               toolchain selects. Java 17 is the oldest that Gradle 9 and JUnit 6 run on. -->
           <execution>
             <id>compile-probe</id>
             <goals><goal>compile</goal></goals>
             <configuration>
-              <release>8</release>
+              <release>17</release>
               <includes><include>**/probe/**</include></includes>
             </configuration>
           </execution>
@@ -128,7 +131,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.6</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>-XX:TieredStopAtLevel=1</argLine>
           <!-- The tests prove that the package works without Spring. -->
@@ -145,7 +148,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
         <configuration>
           <archive>
             <manifest><mainClass>dev.samsa.kafka.Main</mainClass></manifest>
@@ -157,7 +160,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-install-plugin</artifactId>
-        <version>3.1.4</version>
+        <version>3.2.0</version>
       </plugin>
     </plugins>
   </build>
@@ -174,9 +177,8 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <compilerArgs combine.children="append">
-                <!-- Spring's class files refer to annotations that are not on the class path, and
-                     a new JDK warns about the probe's Java 8. -->
-                <arg>-Xlint:all,-classfile,-options</arg>
+                <!-- Spring's class files refer to annotations that are not on the class path. -->
+                <arg>-Xlint:all,-classfile</arg>
                 <arg>-Werror</arg>
               </compilerArgs>
             </configuration>
@@ -188,7 +190,7 @@
               <dependency>
                 <groupId>com.puppycrawl.tools</groupId>
                 <artifactId>checkstyle</artifactId>
-                <version>12.3.1</version>
+                <version>14.6.0</version>
               </dependency>
             </dependencies>
             <executions>

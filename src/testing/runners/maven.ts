@@ -9,7 +9,8 @@ const CLASSPATH_PROPERTY = 'maven.test.additionalClasspath'
 
 export function installMavenProbe(launch: Launch): void {
   const { [JUNIT_PROBE_VARIABLE]: jar, MAVEN_OPTS = '' } = launch.environment
-  // Maven 3.8 ignores MAVEN_ARGS. Its script splits MAVEN_OPTS at spaces, and ignores quotes.
+  // Unlike MAVEN_ARGS, MAVEN_OPTS does not override the project's .mvn/maven.config. Maven's script
+  // splits it at spaces, and ignores quotes.
   if (!jar || /[\s,]/.test(jar) || MAVEN_OPTS.includes(CLASSPATH_PROPERTY)) return
   launch.append('MAVEN_OPTS', `-D${CLASSPATH_PROPERTY}=${jar}`)
 }

@@ -54,7 +54,7 @@ final class BrokerProcess {
     ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().putAll(environment);
     BrokerProcess broker = new BrokerProcess(spawn(builder));
-    broker.awaitReady(command.get(0), timeout);
+    broker.awaitReady(command.getFirst(), timeout);
     return broker;
   }
 
@@ -65,7 +65,7 @@ final class BrokerProcess {
     } catch (IOException error) {
       throw new SamsaException(
           "Cannot start Samsa: " + error.getMessage() + ". Set SAMSA_NODE to the path of a "
-              + "Node.js binary, version 20.19 or newer.",
+              + "Node.js binary, version 26 or newer.",
           error);
     }
   }
@@ -148,9 +148,6 @@ final class BrokerProcess {
         onEnd.run();
       }
     };
-    Thread thread = new Thread(read, "samsa-output");
-    thread.setDaemon(true);
-    thread.start();
-    return thread;
+    return Thread.ofPlatform().name("samsa-output").daemon().start(read);
   }
 }

@@ -64,7 +64,7 @@ final class BundledRuntime {
       String resource = ROOT + "runtime/" + fields[1];
       entries.add(new ResourceCache.Entry(resource, fields[1], Long.parseLong(fields[0]), false));
     }
-    String name = "runtime-" + index.get(0).substring(0, HASH_LENGTH);
+    String name = "runtime-" + index.getFirst().substring(0, HASH_LENGTH);
     return cache.unpack(name, entries).resolve("bin").resolve("samsa");
   }
 
@@ -96,7 +96,7 @@ final class BundledRuntime {
       }
     }
     throw new SamsaException(
-        "Samsa needs Node.js 20.19 or newer, and found no " + file + " on the PATH. Use the "
+        "Samsa needs Node.js 26 or newer, and found no " + file + " on the PATH. Use the "
             + "samsa-kafka jar with the classifier " + target + ", which includes Node.js, or "
             + "install Node.js, or set SAMSA_NODE to the path of a Node.js binary.");
   }

@@ -185,9 +185,7 @@ final class ControlPort {
       throw new InterruptedException();
     }
     FutureTask<Response> response = new FutureTask<>(() -> exchange(connection, body));
-    Thread thread = new Thread(response, "samsa-wait");
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform().name("samsa-wait").daemon().start(response);
     try {
       return response.get();
     } catch (InterruptedException interrupted) {

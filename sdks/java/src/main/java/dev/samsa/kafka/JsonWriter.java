@@ -71,24 +71,17 @@ final class JsonWriter {
 
   private void value(Object given) {
     Object value = hasSchema ? schemaForm(given) : timeAsText(given);
-    if (value == null || value instanceof Boolean) {
-      out.append(value);
-    } else if (value instanceof Serialized serialized) {
-      out.append(serialized.json());
-    } else if (value instanceof Number number) {
-      number(number);
-    } else if (value instanceof CharSequence || value instanceof UUID) {
-      string(value.toString());
-    } else if (value instanceof Enum<?> constant) {
-      string(constant.name());
-    } else if (value instanceof Map<?, ?> fields) {
-      object(fields);
-    } else if (value instanceof Collection<?> elements) {
-      array(elements);
-    } else if (value instanceof Record record) {
-      object(componentsOf(record));
-    } else {
-      throw new IllegalArgumentException(
+    switch (value) {
+      case null -> out.append("null");
+      case Boolean _ -> out.append(value);
+      case Serialized(String json) -> out.append(json);
+      case Number number -> number(number);
+      case CharSequence _, UUID _ -> string(value.toString());
+      case Enum<?> constant -> string(constant.name());
+      case Map<?, ?> fields -> object(fields);
+      case Collection<?> elements -> array(elements);
+      case Record record -> object(componentsOf(record));
+      default -> throw new IllegalArgumentException(
           "Cannot serialize a " + value.getClass().getTypeName() + " as JSON: expected a Map, a "
               + "Collection, a Java record, a string, a number, a boolean, an enum, a UUID, "
               + "a date or a time. Serialize the value yourself, and pass a String or a byte[].");

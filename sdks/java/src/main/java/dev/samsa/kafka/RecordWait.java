@@ -66,9 +66,7 @@ final class RecordWait {
     // A wait that cannot succeed ends the stream. The broker extends it for a hazard.
     Duration remaining = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
     FutureTask<Boolean> end = new FutureTask<>(() -> awaitCount(Integer.MAX_VALUE, remaining));
-    Thread thread = new Thread(end, "samsa-deadline");
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform().name("samsa-deadline").daemon().start(end);
     Map<KafkaRecord, KafkaRecord> known = new TreeMap<>(BY_PARTITION_AND_OFFSET);
     existing.forEach(record -> known.put(record, record));
     String path = TestKafka.topicPath(topic) + "/records?follow=true&decode=true";

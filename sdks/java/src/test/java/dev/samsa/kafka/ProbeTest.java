@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.File;
 import java.io.IOException;
+import java.lang.classfile.ClassFile;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -107,6 +109,18 @@ class ProbeTest {
         Map.of("SAMSA_TEST_LOG", missing, "SAMSA_TEST_ONLY", missing), "-cp", CLASS_PATH, SAMPLE);
     assertContains("9 tests started", result.output());
     assertEquals(1, result.output().lines().filter(line -> line.contains("Cannot report")).count());
+  }
+
+  @Test
+  void theProbeLoadsOnJava17() throws IOException {
+    Path file = work.resolve("probe.jar");
+    ProbeJar.write(file);
+    try (var jar = FileSystems.newFileSystem(file);
+        var classes = Files.newDirectoryStream(jar.getPath("dev/samsa/kafka/probe"))) {
+      for (Path one : classes) {
+        assertEquals(ClassFile.JAVA_17_VERSION, ClassFile.of().parse(one).majorVersion(), "" + one);
+      }
+    }
   }
 
   @Test

@@ -3,7 +3,7 @@ package dev.samsa.kafka.probe;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
-import java.nio.file.Paths;
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.platform.engine.FilterResult;
@@ -43,7 +43,7 @@ public final class RepeatFilter implements PostDiscoveryFilter {
       return null;
     }
     try {
-      return Files.readAllLines(Paths.get(file)).stream()
+      return Files.readAllLines(Path.of(file)).stream()
           .map(TestNames::withoutInvocations)
           .collect(Collectors.toSet());
     } catch (IOException | InvalidPathException error) {

@@ -14,17 +14,8 @@ final class TestLog {
   private boolean hasFailed;
 
   TestLog(String directory) {
-    file = new File(directory, "junit-" + pid() + "-" + UUID.randomUUID() + ".jsonl");
-  }
-
-  /** Returns the ID of this process, or 0 on Java 8, which lacks ProcessHandle. */
-  private static long pid() {
-    try {
-      Class<?> handle = Class.forName("java.lang.ProcessHandle");
-      return (Long) handle.getMethod("pid").invoke(handle.getMethod("current").invoke(null));
-    } catch (ReflectiveOperationException missing) {
-      return 0;
-    }
+    long pid = ProcessHandle.current().pid();
+    file = new File(directory, "junit-" + pid + "-" + UUID.randomUUID() + ".jsonl");
   }
 
   /** Appends an event. The fields are alternating names and values, which are text or numbers. */

@@ -35,8 +35,8 @@ final class TestNames {
       }
     }
     TestSource source = test.getSource().orElse(null);
-    if (source instanceof ClassSource && !test.isTest()) {
-      return ((ClassSource) source).getClassName();
+    if (source instanceof ClassSource container && !test.isTest()) {
+      return container.getClassName();
     }
     // The first element is the test engine.
     return path.stream()
