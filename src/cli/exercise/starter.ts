@@ -94,7 +94,7 @@ export async function writeBrokerStarter(
   let commands = `${check} YOUR COMMAND`
   if (language === 'typescript') {
     project = await typescriptStarter(templates(), stage, packageRoot(context, 'samsa/protocol'))
-    commands = `npm install\n${check} node --import tsx src/main.ts`
+    commands = `npm install\n${check} node src/main.ts`
   } else if (language === 'python') {
     project = pythonStarter(templates(), stage.stage)
     commands = `${check} ${PYTHON} main.py`

@@ -51,7 +51,7 @@ try {
     console.log(`ok  the starter of stage ${stage} passes the type check`)
   }
   cpSync('exercises/broker/typescript', path.join(typescript, 'src'), { recursive: true })
-  await serveClients(typescript, [process.execPath, '--import', 'tsx', 'src/main.ts'])
+  await serveClients(typescript, [process.execPath, 'src/main.ts'])
   const python = await starter('python', 1)
   cpSync('exercises/broker/python', python, { recursive: true })
   await serveClients(python, ['python3', 'main.py'])
