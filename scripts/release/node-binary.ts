@@ -23,7 +23,7 @@ export interface NodeChoice {
   readonly path: string
   readonly target: string
   readonly licensePath: string | undefined
-  /** The `engines.node` field of package.json, such as `>=20.19`. */
+  /** The `engines.node` field of package.json, such as `>=26`. */
   readonly engine: string
 }
 
@@ -34,14 +34,14 @@ const WINDOWS_LIBRARIES =
   'shlwapi|user32|userenv|version|winmm|ws2_32|api-ms-win-.*'
 const SYSTEM_LIBRARIES: Readonly<Record<Executable['platform'], RegExp>> = {
   // These are among the libraries that a manylinux wheel may assume.
-  linux: /^(lib(c|m|dl|rt|pthread|util|gcc_s|stdc\+\+)|ld-linux-(x86-64|aarch64))\.so\.\d+$/,
+  linux: /^(lib(atomic|c|m|dl|rt|pthread|util|gcc_s|stdc\+\+)|ld-linux-(x86-64|aarch64))\.so\.\d+$/,
   darwin: /^\/(usr\/lib|System\/Library)\//,
   win32: new RegExp(`^(${WINDOWS_LIBRARIES})\\.dll$`, 'i'),
 }
 const UNIVERSAL_MACH_O = 'cafebabe'
-/** The macOS installer has a universal binary, and Node 26 for Linux needs libatomic. */
+/** The macOS installer has a universal binary. */
 const USE_OFFICIAL =
-  'For the platform files, unpack a .tar.gz or .zip of Node 22 or 24 from nodejs.org, and pass ' +
+  'For the platform files, unpack a .tar.gz or .zip of Node from nodejs.org, and pass ' +
   'its binary with --node.'
 
 /**

@@ -43,11 +43,11 @@ const pe = (library) => layout([
   [524, 0x1000 + 100], [612, library],
 ])
 
-function check(executable, target, version = '22.1.0', more = {}) {
+function check(executable, target, version = '26.1.0', more = {}) {
   const file = path.join(folder, 'node')
   const url = version && `https://nodejs.org/download/release/v${version}/`
   writeFileSync(file, Buffer.concat([executable, Buffer.from(url)]))
-  return checkNodeBinary({ path: file, target, licensePath: undefined, engine: '>=20.19', ...more })
+  return checkNodeBinary({ path: file, target, licensePath: undefined, engine: '>=26', ...more })
 }
 
 const FORMATS = [
@@ -59,19 +59,23 @@ const FORMATS = [
 test.each(FORMATS)(
   'accepts only system libraries for %s',
   (target, build, system, other, wheelTag) => {
-    expect(check(build(system), target)).toMatchObject({ target, wheelTag, version: '22.1.0' })
+    expect(check(build(system), target)).toMatchObject({ target, wheelTag, version: '26.1.0' })
     expect(() => check(build(other), target)).toThrow(`not part of the system: ${other}.`)
     expect(() => check(build(system).subarray(0, 70), target, '')).toThrow('not an x64 or arm64')
   },
 )
 
+test('accepts libatomic, which the official Linux builds need', () => {
+  expect(check(elf('libatomic.so.1'), 'linux-arm64').wheelTag).toBe('manylinux_2_28_aarch64')
+})
+
 test('rejects another target, an old Node, another program and a missing licence', () => {
   const binary = elf('libc.so.6')
   expect(() => check(binary, 'linux-x64')).toThrow('built for linux-arm64, but the target is')
   expect(() => check(binary, 'linux')).toThrow('Unknown target linux: expected one of linux-x64')
-  expect(() => check(binary, 'linux-arm64', '20.18.3')).toThrow('Samsa needs Node >=20.19')
+  expect(() => check(binary, 'linux-arm64', '25.9.0')).toThrow('Samsa needs Node >=26')
   expect(() => check(binary, 'linux-arm64', '')).toThrow('not a release build of Node')
-  expect(() => check(binary, 'linux-arm64', '20.19.0', { licensePath: 'nope' })).toThrow(
+  expect(() => check(binary, 'linux-arm64', '26.0.0', { licensePath: 'nope' })).toThrow(
     "expected Node's LICENSE file",
   )
 })
@@ -79,7 +83,7 @@ test('rejects another target, an old Node, another program and a missing licence
 test.each([
   ['darwin', 'a universal binary', layout([[0, '\xca\xfe\xba\xbe']])],
   ['darwin', '@rpath/libnode.dylib', machO('@rpath/libnode.dylib')],
-  ['linux', 'libatomic.so.1', elf('libatomic.so.1')],
+  ['linux', 'libnode.so.147', elf('libnode.so.147')],
 ] as const)(
   'on %s, %s fails a release only after an explicit choice',
   (platform, reason, bytes) => {
@@ -88,7 +92,7 @@ test.each([
     const execPath = path.join(folder, 'node')
     writeFileSync(execPath, bytes)
     const select = (chosen) =>
-      selectNodeBinary(chosen, '>=20.19', { execPath, platform, arch: 'arm64' })
+      selectNodeBinary(chosen, '>=26', { execPath, platform, arch: 'arm64' })
     expect(select({})).toBeUndefined()
     expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(reason))
     expect(() => select({ node: execPath })).toThrow(reason)
