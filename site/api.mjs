@@ -28,7 +28,7 @@ export async function writeApi() {
   const files = [...entries.keys()]
   const tsconfig = path.join(GENERATED, 'tsconfig.json')
   const navigationJson = path.join(GENERATED, 'api.json')
-  const compilerOptions = { module: 'preserve', lib: ['es2023'], types: ['node'], strict: true }
+  const compilerOptions = { module: 'preserve', lib: ['es2025'], types: ['node'], strict: true }
   writeFileSync(tsconfig, JSON.stringify({ compilerOptions, files }))
   // oxlint-disable-next-line typescript/no-redundant-type-constituents -- the linter runs without TypeDoc
   /** @type {import('typedoc').TypeDocOptions & import('typedoc-plugin-markdown').PluginOptions} */
