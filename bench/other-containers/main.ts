@@ -34,7 +34,7 @@ try {
     ...samsa,
     ...suite.command,
   ]
-  const images = ['node:22-alpine', 'redis:7', 'edenhill/kcat:1.7.1']
+  const images = ['node:26-alpine', 'redis:7', 'edenhill/kcat:1.7.1']
   process.exitCode = runBesideEngine(command, { images, keep: suite.keep, cwd })
   if (process.exitCode === 0) {
     const json = readFileSync(path.join(cwd, 'results.json'), 'utf8')

@@ -52,7 +52,7 @@ export class WindowsRules {
     }
   }
 
-  /** As with Node 20, an open file keeps its name until its last handle is closed. */
+  /** As on a volume without POSIX deletion, an open file keeps its name until it is closed. */
   unlink(file: WindowsNode, path: string, removeName: () => void): void {
     if (this.#pendingDeletes.has(file)) throw new FsError('EPERM', 'unlink', path)
     if (this.#isOpen(file)) this.#pendingDeletes.set(file, removeName)

@@ -4,8 +4,8 @@
 //   operation is retried in place, so that the order of file operations stays the same.
 // - A directory with an open file cannot be renamed. Our own files are closed for the rename and
 //   reopened afterwards, so that a slow consumer cannot delay the deletion of a topic.
-// - An open file cannot be replaced, and with Node 20 it keeps its name after it was unlinked. If
-//   we have a file open, it is renamed to a unique name before it is deleted.
+// - An open file cannot be replaced, and on some volumes it keeps its name after it was unlinked.
+//   If we have a file open, it is renamed to a unique name before it is deleted.
 //
 // An operation that still fails throws a FileInUseError and may be tried again later.
 import { assert } from '../../base/assert.ts'

@@ -83,7 +83,7 @@ async function run(
     context.run(command, environment, undefined, { endsWithParent: true })
   if (script === undefined) {
     const node = 'bun' in process.versions || 'deno' in process.versions ? 'node' : process.execPath
-    // Newer releases of Node warn about a timer in kafkajs, and about url.parse() in MQTT.js.
+    // Node warns about a timer in kafkajs, and about url.parse() in MQTT.js.
     const quiet = ['--disable-warning=TimeoutNegativeWarning', '--disable-warning=DEP0169']
     const bundle = path.join(root, 'dist', 'examples', `${name}.js`)
     const options = words[0] === '--' ? words.slice(1) : words

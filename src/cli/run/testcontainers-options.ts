@@ -1,7 +1,7 @@
 // The options of `samsa run` for Testcontainers. The Docker API itself is loaded only on demand.
 import { usageFailure } from '../../../base/start-failure.ts'
 
-const DEFAULT_RELAY_IMAGE = 'node:22-alpine'
+const DEFAULT_RELAY_IMAGE = 'node:26-alpine'
 
 export const TESTCONTAINERS_OPTIONS = {
   testcontainers: {

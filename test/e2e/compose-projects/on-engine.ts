@@ -20,7 +20,7 @@ const WAIT = ['--wait', '--wait-timeout', '180']
 
 assert.equal(privateEngine(), 'docker')
 const [samsa = '', base = '', ...wanted] = process.argv.slice(2)
-docker('import', base, 'node:22-bookworm-slim')
+docker('import', base, 'node:26-bookworm-slim')
 const names = wanted.length > 0 ? wanted : Object.keys(SCENARIOS)
 for (const name of names) {
   const scenario = SCENARIOS[name] ?? assert.fail(`Unknown scenario ${name}`)

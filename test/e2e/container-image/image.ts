@@ -149,7 +149,8 @@ function debian(): string {
   step('Debian is made from its packages, once; this takes minutes')
   const fresh = `${made}.${process.pid}`
   rmSync(fresh, { recursive: true, force: true })
-  runProgram('debootstrap', ['--variant=minbase', 'bookworm', fresh, mirror()], {
+  const contents = ['--variant=minbase', '--include=libatomic1']
+  runProgram('debootstrap', [...contents, 'bookworm', fresh, mirror()], {
     timeoutMs: 20 * MINUTES,
   })
   const local = path.join(fresh, 'usr', 'local')

@@ -41,7 +41,7 @@ function installAndRun(engine: EngineName, names: readonly string[]): number {
     const postgres = names.includes('chaos') ? ['postgres:16'] : []
     return runBesideEngine([...self, '--inside', JSON.stringify(suites)], {
       engine,
-      images: ['node:22-alpine', 'redis:7', 'edenhill/kcat:1.7.1', ...postgres],
+      images: ['node:26-alpine', 'redis:7', 'edenhill/kcat:1.7.1', ...postgres],
       keep: suites.flatMap(({ keep }) => keep),
     })
   } finally {

@@ -6,7 +6,7 @@
 //   node              The same with the current Node. Only this place works outside Linux on x64.
 //   bare-source       The README's commands (readme.ts) on a bare machine (bare.ts); needs root
 //   wine-source       The README's commands under Wine (windows.ts)
-//   npm-10 to npm-12  The documented installation with that version of npm (install.ts)
+//   npm-11, npm-12    The documented installation with that version of npm (install.ts)
 //
 // With filters, the `-source` places run only the test files whose paths contain one.
 // For the smoke test, --tarball FILE tests that file instead of packing the checkout, --no-build

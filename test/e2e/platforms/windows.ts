@@ -36,7 +36,7 @@ export async function windowsMachine(prefix: string): Promise<Machine> {
 
   // The same layout as that of Node's installer.
   const npm = onDrive('Program Files/nodejs/node_modules/npm')
-  cpSync(download('npm-10'), npm, { recursive: true })
+  cpSync(download('npm-11'), npm, { recursive: true })
   for (const name of ['npm.cmd', 'npx.cmd'])
     cpSync(path.join(npm, 'bin', name), onDrive(`Program Files/nodejs/${name}`))
 
@@ -72,7 +72,7 @@ function windowsPackages(): string {
   const manifests = ['package.json', 'package-lock.json'].map((name) => path.join(root, name))
   const directory = fetched('windows-packages', manifests, (cwd) => {
     for (const file of manifests) cpSync(file, path.join(cwd, path.basename(file)))
-    const npm = path.join(download('npm-10'), 'bin', 'npm-cli.js')
+    const npm = path.join(download('npm-11'), 'bin', 'npm-cli.js')
     const words = ['ci', '--os=win32', '--cpu=x64', '--ignore-scripts', '--cache=cache']
     runProgram(process.execPath, [npm, ...words], { cwd })
   })

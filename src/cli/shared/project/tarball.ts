@@ -1,5 +1,5 @@
-// Writes an npm tarball. `npm pack` cannot pack an installed Samsa, because npm 10 always runs the
-// `prepare` script, which the package does not contain.
+// Writes an npm tarball. `npm pack` would start npm, which the project may not use, and run the
+// `prepare` script, which an installed Samsa does not contain.
 import { gzipSync } from 'node:zlib'
 import { type Files, modeOf } from './files.ts'
 

@@ -63,7 +63,7 @@ await test('reaches a TLS listener', async () => {
 
 await test('reaches the schema registry by its alias', async () => {
   await start(new GenericContainer('confluentinc/cp-schema-registry:7.9.0'), 'registry.shop')
-  const client = await start(idle('node:22-alpine'), 'client')
+  const client = await start(idle('node:26-alpine'), 'client')
   const script =
     "fetch('http://registry.shop:8081/subjects').then((r) => r.text()).then(console.log)"
   assert.equal(await shell(client, `node -e "${script}"`), '[]\n')
