@@ -1,5 +1,4 @@
 // Measures a list of the broker's workloads, after it has installed everything that they need.
-import { newestNode } from '../test/e2e/real-clients/prepare.ts'
 import { compiled } from './compile.ts'
 import { formOf, peersOf, type RunOptions, runWorkload } from './method/run.ts'
 import { stealReading } from './method/usage.ts'
@@ -45,7 +44,6 @@ export async function install(workloads: readonly Workload[], options: Options) 
   const peers = new Set(workloads.flatMap((one) => peersOf(one, options)))
   for (const name of ['frames', 'clients'] as const) compiled(name)
   for (const name of ['sink', 'mock', 'kfake'] as const) if (peers.has(name)) compiled(name)
-  if (peers.has('samsa-node24')) newestNode()
   if (peers.has('apache') || peers.has('apache-small')) await jvmOptionsOf('apache')
   return new Map(workloads.map((one) => [one, one.install?.()]))
 }

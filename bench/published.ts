@@ -27,7 +27,7 @@ export interface Section {
 const BOTH = ['samsa', 'apache'] as const
 const WITH_PORTABLE = [...BOTH, 'samsa-portable'] as const
 /** The defaults that a new user gets, and the brokers that a new user might choose instead. */
-const NEW_USER = ['samsa-development', 'samsa-node24', 'apache', 'apache-small', 'kfake'] as const
+const NEW_USER = ['samsa-development', 'apache', 'apache-small', 'kfake'] as const
 
 /** The sections of the short run. */
 const SHORT: readonly Section[] = [
@@ -92,7 +92,16 @@ export function publishedWorkloads(isShort: boolean): {
   return { workloads: pick(WORKLOADS, entries), libraries: pick(LIBRARY_WORKLOADS, entries) }
 }
 
-export function noteOf(name: string): string {
+/**
+ * Returns the current name of a stored workload. The results of Samsa 0.10.0 have the test files
+ * once for each major version of Node, as in `files-jest-24`.
+ */
+export function currentName(stored: string): string {
+  return stored.replace(/^(files-\w+)-\d+$/, '$1')
+}
+
+export function noteOf(stored: string): string {
+  const name = currentName(stored)
   return [...WORKLOADS, ...LIBRARY_WORKLOADS].find((one) => one.name === name)!.note
 }
 

@@ -4,16 +4,15 @@ import type { Cluster } from '../test/e2e/apache-kafka/cluster.ts'
 import type { TlsListener } from './servers/tls-listener.ts'
 
 /**
- * The programs that can be measured. The `samsa-*` peers are Samsa with other settings, another
- * Node version, without the native module (`samsa-portable`), or from another built checkout
- * (`$BENCH_BEFORE`). `apache-small` is Apache Kafka tuned for a quick start and little memory.
+ * The programs that can be measured. The `samsa-*` peers are Samsa with other settings, without
+ * the native module (`samsa-portable`), or from another built checkout (`$BENCH_BEFORE`).
+ * `apache-small` is Apache Kafka tuned for a quick start and little memory.
  */
 export const PEERS = [
   'samsa',
   'apache',
   'apache-small',
   'samsa-development',
-  'samsa-node24',
   'samsa-memory',
   'samsa-portable',
   'samsa-before',

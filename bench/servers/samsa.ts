@@ -5,20 +5,17 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Cluster } from '../../test/e2e/apache-kafka/cluster.ts'
 import { startProgram } from '../../test/support/program.ts'
-import { newestNode } from '../../test/e2e/real-clients/prepare.ts'
 import { stablePort } from '../../test/support/port.ts'
 import type { PeerName, Place } from '../workload.ts'
 import { SETTINGS, START_MS, STOP_MS } from './settings.ts'
 
-const DEVELOPMENT_PEERS: readonly PeerName[] = ['samsa-development', 'samsa-node24', 'samsa-memory']
+const DEVELOPMENT_PEERS: readonly PeerName[] = ['samsa-development', 'samsa-memory']
 
 export async function samsaPlace(
   peer: PeerName,
   config: Readonly<Record<string, string>>,
   knownPort?: number,
 ): Promise<Place> {
-  // This may download Node, which must not count as startup time.
-  const node = nodeOf(peer)
   const home = mkdtempSync(path.join(tmpdir(), 'samsa-bench-'))
   const dataDir = path.join(home, 'logs')
   const port = knownPort ?? (await stablePort())
@@ -43,7 +40,10 @@ export async function samsaPlace(
     async start(variables) {
       const native = peer === 'samsa-portable' && { SAMSA_NATIVE: '0' }
       const env = { ...process.env, ...native, ...variables }
-      const program = startProgram(node, args, { env, logFile: path.join(home, 'server.log') })
+      const program = startProgram(process.execPath, args, {
+        env,
+        logFile: path.join(home, 'server.log'),
+      })
       const cluster: Cluster = {
         name: peer,
         bootstrap: { host: '127.0.0.1', port },
@@ -68,9 +68,4 @@ export function checkoutOf(peer: PeerName): string {
   const checkout = process.env['BENCH_BEFORE']
   if (checkout === undefined) throw new Error('BENCH_BEFORE has to name a built checkout of Samsa')
   return path.resolve(checkout)
-}
-
-function nodeOf(peer: PeerName): string {
-  if (peer !== 'samsa-node24') return process.execPath
-  return path.join(newestNode(), 'bin', 'node')
 }

@@ -16,14 +16,12 @@ export const memory: Workload = {
 client that produces 1 GB of 1 KB records and then consumes them. Apache Kafka's result depends mostly on its heap, which
 is 1 GB by default and 128 MB when tuned. Samsa and Apache Kafka leave the records in the page cache, which does not count,
 whereas kfake keeps them in its process.`,
-  peers: ['samsa-development', 'samsa', 'samsa-node24', 'apache', 'apache-small', 'kfake'],
+  peers: ['samsa-development', 'samsa', 'apache', 'apache-small', 'kfake'],
   isFresh: true,
   rows: [
     resident('samsa-development', 'idle', 'Idle'),
     resident('samsa-development', 'after', 'After the load'),
     resident('samsa-development', 'peak', 'Peak'),
-    resident('samsa-node24', 'idle', 'Idle, on Node 24'),
-    resident('samsa-node24', 'after', 'After the load, on Node 24'),
     resident('samsa', 'idle', 'Idle, with `samsa.profile=kafka`', 1 / 5),
     resident('samsa', 'after', 'After the load, with `samsa.profile=kafka`', 1 / 3),
   ],

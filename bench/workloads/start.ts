@@ -15,11 +15,10 @@ A repeated start uses the cache that the first one wrote. The other brokers writ
 Apache Kafka always has a class data archive, as in its Docker image. It runs on the Java that is installed, which can be
 older than the image's. The time to format its data directory is not counted, whereas Samsa's is. "Tuned" Apache Kafka has
 a 128 MB heap, the serial collector, only the C1 compiler, and a 2 MB buffer for the log cleaner.`,
-  peers: ['samsa-development', 'samsa', 'samsa-node24', 'apache', 'apache-small', 'kfake'],
+  peers: ['samsa-development', 'samsa', 'apache', 'apache-small', 'kfake'],
   isFresh: true,
   rows: [
-    ...rowsOf('samsa-development', ''),
-    ...rowsOf('samsa-node24', ' on Node 24', 1 / 20),
+    ...rowsOf('samsa-development', '', 1 / 20),
     ...rowsOf('samsa', ' with `samsa.profile=kafka`', 1 / 13),
   ],
   quick: { peers: ['samsa', 'apache'], rounds: 2, size: {}, seconds: 15 },

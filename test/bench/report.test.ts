@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { rowsOf } from '../../bench/libraries/turns.ts'
-import { publishedWorkloads, SECTIONS } from '../../bench/published.ts'
+import { currentName, publishedWorkloads, SECTIONS } from '../../bench/published.ts'
 import { CHART } from '../../bench/report/chart.ts'
 import { pageOf } from '../../bench/report/page.ts'
 import { withFigures } from '../../bench/report/readme.ts'
@@ -42,7 +42,8 @@ describe('the published results', () => {
   test('are one whole run of --publish', () => {
     const { workloads, libraries } = publishedWorkloads(results.args.includes('--short'))
     const names = (all: readonly { name: string }[]) => all.map(({ name }) => name)
-    expect(names(results.workloads)).toEqual(names([...workloads, ...libraries]))
+    const measured = new Set(names(results.workloads).map(currentName))
+    expect([...measured]).toEqual(names([...workloads, ...libraries]))
     expect(results.args).toContain('--publish')
     expect(results.failures).toEqual([])
   })
@@ -96,7 +97,7 @@ describe('the page of a full run', () => {
   })
 
   test('has a line for each test runner, and only the selected rows of a weak point', () => {
-    expect(page).toContain('| files-jest-24 7.0 | 200.0 | 200.0 | 200.0 | 200 |')
+    expect(page).toContain('| files-jest 7.0 | 200.0 | 200.0 | 200.0 | 200 |')
     const section = sectionOf(page, "Samsa's weak points")
     expect(section).toContain('| Load a million CSV rows (ms) | 200 | kcat | 50 | kcat, 4.0× |')
     expect(section.match(/^\| Avro.*/gm)).toHaveLength(1)
