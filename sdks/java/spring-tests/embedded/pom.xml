@@ -6,9 +6,9 @@
   <artifactId>embedded-tests</artifactId>
   <version>1</version>
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <surefire.version>3.5.6</surefire.version>
+    <surefire.version>3.7.0</surefire.version>
   </properties>
   <dependencyManagement>
     <dependencies>
@@ -46,11 +46,11 @@
     <plugins>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -69,6 +69,8 @@
       <id>boot3.0</id>
       <properties>
         <boot.version>3.0.0</boot.version>
+        <!-- These releases of Spring cannot read the class files of Java 25. -->
+        <maven.compiler.release>17</maven.compiler.release>
         <surefire.version>2.22.2</surefire.version>
       </properties>
       <build>
