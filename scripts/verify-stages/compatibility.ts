@@ -41,7 +41,7 @@ export const COMPATIBILITY: readonly Stage[] = [
   {
     name: 'interop',
     covers: "runs real clients and Apache Kafka's tools, and exchanges data directories",
-    command: interop('matrix kcat kafkajs taxi confluent java transactions directories package'),
+    command: interop('matrix kcat kafkajs taxi confluent java transactions directories'),
     short: interop(
       `matrix --client=kafka-clients-${KAFKA_VERSION},confluent-kafka`,
       "directories --scenario='two log directories'",
@@ -88,32 +88,8 @@ export const COMPATIBILITY: readonly Stage[] = [
     isStatic: true,
   },
   {
-    name: 'nodes',
-    covers: 'runs npm test and the packed package on Node.js 20, 22, 24 and 26',
-    command: tsx('test/e2e/node-versions/main.ts'),
-    short: tsx(
-      'test/e2e/node-versions/main.ts 24 26 -- test/base/accelerator test/bin/samsa test/index ' +
-        'test/net/http-server test/net/rest/port test/net/tls-network',
-    ),
-    sources: [
-      'package.json',
-      'package-lock.json',
-      'vitest.config.ts',
-      'base/',
-      'bin/',
-      'protocol/records/',
-      'src/index.ts',
-      'src/net/',
-      'test/e2e/package/jest/',
-      'test/e2e/package/loading.ts',
-      'test/e2e/package/loading/',
-      'test/e2e/package/main.ts',
-    ],
-    fullNeeds: ['kcat'],
-  },
-  {
     name: 'platforms',
-    covers: 'tests Samsa under Wine, Bun and Deno, on a bare machine, and with npm 10 to 12',
+    covers: 'tests Samsa under Wine, Bun and Deno, on a bare machine, and with npm 11 and 12',
     command: tsx('test/e2e/platforms/main.ts --no-build'),
     short: tsx('test/e2e/platforms/main.ts --no-build wine'),
     sources: [

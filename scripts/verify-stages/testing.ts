@@ -38,15 +38,6 @@ export const TESTING: readonly Stage[] = [
     fullNeeds: [...JAVA, 'unshare', 'ip', 'micromamba', 'g++', 'make'],
   },
   {
-    name: 'newest-tools',
-    covers: 'follows the Node.js guides with the newest Node.js, Vitest, Jest and Testcontainers',
-    command: tsx('test/e2e/guides/main.ts --newest nodejs nestjs testcontainers'),
-    short: tsx('test/e2e/guides/main.ts --newest nodejs'),
-    sources: [...FIXTURE, 'package.json', 'src/docker-api/'],
-    needs: ['timeout'],
-    fullNeeds: ['unshare', 'ip'],
-  },
-  {
     name: 'recipes',
     covers: "runs the guides' dev script, Playwright configuration and CI job, and a breakpoint",
     command: tsx('test/e2e/guides/recipes.ts'),
@@ -64,8 +55,7 @@ export const TESTING: readonly Stage[] = [
   },
   {
     name: 'node-clients',
-    covers:
-      "runs the Node.js guide's test with Confluent's and Platformatic's clients on Node.js 22",
+    covers: "runs the Node.js guide's test with Confluent's and Platformatic's clients",
     command: tsx('test/e2e/guides/node-clients/main.ts'),
     sources: ['src/testing/', 'docs/guides/nodejs.md', 'docs/reference/nodejs-clients.md'],
     needs: ['micromamba', 'g++', 'make', 'python3'],

@@ -14,7 +14,12 @@ mkdir -p "$root"/{usr/bin,etc} && mkdir -m 1777 "$root/tmp" && ln -s usr/bin "$r
 printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:999:999::/tmp:/bin/sh >"$root/etc/passwd"
 
 add_libraries() {
-  ldd "$@" | grep -oP '\s\K/\S+' | sort -u | xargs cp --dereference --parents --target-directory "$root"
+  local libraries
+  libraries=$(ldd "$@" | grep -oP '\s\K/\S+' | sort -u)
+  xargs cp --dereference --parents --target-directory "$root" <<<"$libraries"
+  # A library may be outside the loader's default directories, as those of a newer GCC are.
+  xargs dirname <<<"$libraries" | sort -u >>"$root/etc/ld.so.conf"
+  /sbin/ldconfig -X -r "$root"
 }
 
 add_programs() {

@@ -1,7 +1,6 @@
 // Follows the testing guides as printed, each in an empty folder next to this clone: installs,
 // writes the files, runs the test, plants the bug and runs the test again.
-// Usage: npx tsx test/e2e/guides/main.ts [--verbose] [--newest] [GUIDE...], with the names in PAGES
-// With --newest, it uses the newest Node.js, for which npm installs the newest test runners.
+// Usage: npx tsx test/e2e/guides/main.ts [--verbose] [GUIDE...], with the names in PAGES
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,7 +9,6 @@ import { parseArgs, stripVTControlCharacters } from 'node:util'
 import { readManual } from '../../support/manual.ts'
 import { runProgram } from '../../support/program.ts'
 import { Subprocess } from '../../support/subprocess.ts'
-import { downloadNode, NEWEST_MAJOR } from '../node-versions/download.ts'
 import { ISOLATE, requireIsolation } from '../testcontainers/suites.ts'
 import { applyToFiles, firstBlock, missingLine, section, stepsOf } from './page.ts'
 
@@ -26,23 +24,14 @@ const ADD_SAMSA = firstBlock(section('docs/guides/getting-started.md', 'Add Sams
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { verbose: { type: 'boolean' }, newest: { type: 'boolean' } },
+  options: { verbose: { type: 'boolean' } },
 })
 const names = positionals.length > 0 ? positionals : Object.keys(PAGES)
 for (const name of names) assert.ok(name in PAGES, `${name} is none of ${Object.keys(PAGES)}`)
 if (names.includes('testcontainers')) requireIsolation()
 
-const nodeBin = values.newest ? downloadNode(NEWEST_MAJOR) : path.dirname(process.execPath)
 /** Keeps Node.js and npx visible if they are installed in the home directory. */
-const ISOLATED = [
-  'bash',
-  ISOLATE,
-  '--keep',
-  path.resolve(process.execPath, '../..'),
-  '--keep',
-  nodeBin,
-  '--',
-]
+const ISOLATED = ['bash', ISOLATE, '--keep', path.resolve(process.execPath, '../..'), '--']
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-guides-'))
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }))
@@ -75,10 +64,7 @@ async function follow(name: string): Promise<boolean> {
   const linked = page.includes('#add-samsa-to-a-project') ? ADD_SAMSA : ''
   for (const step of stepsOf(page)) {
     if (step.kind === 'install') {
-      const script = values.newest
-        ? step.script.replace(/(?<=@testcontainers\/kafka)@\d+/, '')
-        : step.script
-      const { exitCode, output } = await shell(project, script + linked)
+      const { exitCode, output } = await shell(project, step.script + linked)
       assert.equal(exitCode, 0, output)
     } else if (step.kind !== 'run') {
       applyToFiles(project, step)
@@ -116,7 +102,7 @@ async function shell(cwd: string, script: string, wrapper: readonly string[] = [
       PATH: [
         path.join(cwd, '.venv/bin'),
         path.join(prefix, 'bin'),
-        nodeBin,
+        path.dirname(process.execPath),
         process.env['PATH'],
       ].join(path.delimiter),
       // The examples must never reset a broker that the developer's shell points to.

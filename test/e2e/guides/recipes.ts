@@ -1,4 +1,4 @@
-// Runs the guides' recipes as printed, in a project with the packed package and the newest Node.js.
+// Runs the guides' recipes as printed, in a project with the packed package.
 // Each command has its own network and processes, because the recipes use fixed ports.
 // Usage: npx tsx test/e2e/guides/recipes.ts [RECIPE...], with the names in RECIPES
 import assert from 'node:assert/strict'
@@ -9,7 +9,6 @@ import path from 'node:path'
 import { parse } from 'yaml'
 import { readManual } from '../../support/manual.ts'
 import { runProgram } from '../../support/program.ts'
-import { downloadNode, NEWEST_MAJOR } from '../node-versions/download.ts'
 import { packSamsa } from '../package/pack.ts'
 import { ISOLATE, requireIsolation } from '../testcontainers/suites.ts'
 import { applyToFiles, firstBlock, section, stepsOf } from './page.ts'
@@ -28,10 +27,9 @@ requireIsolation()
 
 const project = mkdtempSync(path.join(tmpdir(), 'samsa-recipes-'))
 process.on('exit', () => rmSync(project, { recursive: true, force: true }))
-const nodeBin = downloadNode(NEWEST_MAJOR)
 const prefix = path.join(project, 'global')
 process.env['npm_config_prefix'] = prefix
-process.env['PATH'] = [path.join(prefix, 'bin'), nodeBin, process.env['PATH']].join(path.delimiter)
+process.env['PATH'] = [path.join(prefix, 'bin'), process.env['PATH']].join(path.delimiter)
 write('package.json', '{ "scripts": { "test": "vitest run billing" } }')
 npm('install', '--no-audit', packSamsa(project), 'kafkajs', 'vitest', '@playwright/test')
 
@@ -112,7 +110,7 @@ function breakpoint(): void {
 
 /** Returns the output of a shell script, which must exit with `exitCode`. */
 function isolated(script: string, exitCode = 0): string {
-  const keep = ['--keep', nodeBin, '--keep', path.resolve(process.execPath, '../..')]
+  const keep = ['--keep', path.resolve(process.execPath, '../..')]
   const command = ['timeout', '300', 'bash', '-c', script]
   const { status, stdout, stderr } = spawnSync('bash', [ISOLATE, ...keep, '--', ...command], {
     cwd: project,

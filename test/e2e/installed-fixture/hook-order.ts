@@ -53,29 +53,25 @@ function vitest(sequence: 'stack' | 'list'): Runner {
   return { ...RUNNERS.vitest, head, words, warns: false }
 }
 
-/** `home` is a project with Samsa, kafkajs and the runners. `nodes` are the binaries for node:test. */
-export async function checkHookOrders(
-  home: string,
-  nodes: readonly string[],
-  step: (text: string) => void,
-): Promise<void> {
+/** `home` is a project with Samsa, kafkajs and the runners. */
+export async function checkHookOrders(home: string, step: (text: string) => void): Promise<void> {
   copyFileSync('test/testing/runners/hook-order.cjs', path.join(home, 'hook-order.cjs'))
   copyFileSync('test/testing/reset/random-suite.cjs', path.join(home, 'random-suite.cjs'))
   const port = await freePorts(2)
   const versionOf = (name: string): string =>
     JSON.parse(readFileSync(path.join(home, 'node_modules', name, 'package.json'), 'utf8')).version
   const cases = allHookCases(['above', 'below', 'between'], port)
-  const check = (name: string, runner: Runner, more: HookCase[] = [], node = process.execPath) => {
-    run(home, node, runner, [...cases, ...more])
+  const check = (name: string, runner: Runner, more: HookCase[] = []) => {
+    run(home, runner, [...cases, ...more])
     for (const position of ['above', 'below'] as const) {
-      run(home, node, runner, [hookCase(position, 'passes', 'disconnected')])
-      run(home, node, runner, [hookCase(position, 'throws', 'left')])
+      run(home, runner, [hookCase(position, 'passes', 'disconnected')])
+      run(home, runner, [hookCase(position, 'throws', 'left')])
     }
     step(`the broker stops after the hooks of its block in ${name}`)
-    runRandomSuites(home, node, runner)
+    runRandomSuites(home, runner)
     step(`each test of generated suites sees exactly its enclosing set-ups in ${name}`)
   }
-  for (const node of nodes) check(`node:test of ${node}`, NODE, [], node)
+  check('node:test', NODE)
   check(`Jest ${versionOf('jest')}`, JEST)
   check(`Mocha ${versionOf('mocha')}`, mocha())
   check(`Mocha ${versionOf('mocha')} with --parallel`, mocha('--parallel', '--jobs=2'))
@@ -86,33 +82,37 @@ export async function checkHookOrders(
 }
 
 /** A single case is declared at the top level of the file. */
-function run(home: string, node: string, runner: Runner, cases: readonly HookCase[]): void {
+function run(home: string, runner: Runner, cases: readonly HookCase[]): void {
   const topLevel = cases.length === 1 ? 'describe: (_, body) => body()' : ''
   const call = `hookOrder({ ...api, useKafka, ${topLevel} }, ${JSON.stringify(cases)})`
-  const { status, output } = runFile(home, node, runner, call)
+  const { status, output } = runFile(home, runner, call)
   checkHookOrder(output, cases, runner)
   // Node.js 26 exits with 0 if a top-level after hook throws, so this checks the report instead.
   if (cases.some(({ outcome }) => outcome === 'throws')) assert.match(output, /on purpose/)
   else assert.equal(status, 0, output)
 }
 
-function runRandomSuites(home: string, node: string, runner: Runner): void {
+function runRandomSuites(home: string, runner: Runner): void {
   const call = `for (const seed of [1, 2, 3, 4]) for (const variant of ['in order', 'reversed', 'alone'])
       randomSuite({ ...api, useKafka, reports: true }, seed, variant)`
-  const { status, output } = runFile(home, node, runner, call)
+  const { status, output } = runFile(home, runner, call)
   assert.equal(status, 0, output)
   assert.match(output, /^PASSED$/m)
   assert.doesNotMatch(output, /SamsaWarning/)
 }
 
-function runFile(home: string, node: string, runner: Runner, body: string) {
+function runFile(home: string, runner: Runner, body: string) {
   writeFileSync(path.join(home, runner.file), `${runner.head}\n${body}`)
-  const { status, error, stdout, stderr } = spawnSync(node, [...runner.words, runner.file], {
-    cwd: home,
-    env: localEnvironment(),
-    encoding: 'utf8',
-    timeout: 300_000,
-  })
+  const { status, error, stdout, stderr } = spawnSync(
+    process.execPath,
+    [...runner.words, runner.file],
+    {
+      cwd: home,
+      env: localEnvironment(),
+      encoding: 'utf8',
+      timeout: 300_000,
+    },
+  )
   assert.equal(error, undefined, `The runner did not exit:\n${stdout}${stderr}`)
   return { status, output: stdout + stderr }
 }

@@ -23,7 +23,6 @@ import { checkResets } from './resets.ts'
 import { checkTimeouts } from './timeouts.ts'
 import { checkTraces } from './traces.ts'
 import { workers } from './workers.ts'
-import { downloadNode, NEWEST_MAJOR } from '../node-versions/download.ts'
 import { packSamsa } from '../package/pack.ts'
 
 const PARTS: typeof workers = {
@@ -89,7 +88,7 @@ function snippetWith(page: string, text: string): string {
 /** Runs the documented examples for Vitest, Jest and node:test in a new project. */
 async function pasted(): Promise<void> {
   const home = path.join(scratch, 'home')
-  const packages = ['vitest@4', 'jest@30', 'ts-jest@29', '@types/jest@30', 'typescript@5.9']
+  const packages = ['vitest@5', 'jest@30', 'ts-jest@29', '@types/jest@30', 'typescript@6']
   await installed(home, packages)
 
   const example = snippetWith('README.md', 'samsa/testing')
@@ -120,7 +119,7 @@ async function pasted(): Promise<void> {
   const runners = [
     ['npx', 'vitest', 'run', '--dir', 'vitest'],
     ['npx', 'jest'],
-    ['node', '--test', 'node/'],
+    ['node', '--test', 'node/orders.test.mjs'],
   ]
   for (const [program, ...words] of runners) {
     await programOutput(program!, words, { cwd: home })
@@ -134,7 +133,7 @@ async function pasted(): Promise<void> {
  */
 async function service(): Promise<void> {
   const home = path.join(scratch, 'service')
-  await installed(home, ['kafkajs@2', 'vitest@4', 'jest@30'])
+  await installed(home, ['kafkajs@2', 'vitest@5', 'jest@30'])
   for (const name of readdirSync('test/e2e/installed-fixture/service')) {
     const text = readFileSync(path.join('test/e2e/installed-fixture/service', name), 'utf8')
     for (const [folder, code] of Object.entries({ vitest: text, jest: forJest(text) })) {
@@ -190,29 +189,28 @@ async function sandbox(): Promise<void> {
 
 async function traces(): Promise<void> {
   const home = path.join(scratch, 'traces')
-  await installed(home, ['vitest@4', 'jest@30', 'kafkajs@2'])
+  await installed(home, ['vitest@5', 'jest@30', 'kafkajs@2'])
   checkTraces(home, step)
 }
 
 async function timeouts(): Promise<void> {
   const home = path.join(scratch, 'timeouts')
-  await installed(home, ['vitest@4', 'jest@30', 'mocha@11', 'kafkajs@2'])
+  await installed(home, ['vitest@5', 'jest@30', 'mocha@12', 'kafkajs@2'])
   checkTimeouts(home, step)
   checkResets(home, step)
 }
 
 /** Tests the order of hooks in older and in current runners, whose internals the fixture uses. */
 async function hooks(): Promise<void> {
-  const canDownload = process.platform === 'linux' && process.arch === 'x64'
-  const newestNodes = canDownload ? [path.join(downloadNode(NEWEST_MAJOR), 'node')] : []
   const projects = [
-    { name: 'older', runners: ['vitest@3', 'jest@29', 'mocha@10'], nodes: [process.execPath] },
-    { name: 'current', runners: ['vitest@4', 'jest@30', 'mocha@12'], nodes: newestNodes },
+    { name: 'older', runners: ['vitest@3', 'jest@29', 'mocha@10'] },
+    { name: 'previous', runners: ['vitest@4', 'jest@30', 'mocha@11'] },
+    { name: 'current', runners: ['vitest@5', 'jest@30', 'mocha@12'] },
   ]
-  for (const { name, runners, nodes } of projects) {
+  for (const { name, runners } of projects) {
     const home = path.join(scratch, `hooks-${name}`)
     await installed(home, [...runners, 'kafkajs@2'])
-    await checkHookOrders(home, nodes, step)
+    await checkHookOrders(home, step)
   }
 }
 

@@ -51,7 +51,6 @@ import { matrix } from './matrix/matrix.ts'
 import { mirror } from './mirror.ts'
 import { mqtt } from './mqtt/check.ts'
 import { oldBrokers } from './old-brokers.ts'
-import { packed } from './packed.ts'
 import { prepare } from './prepare.ts'
 import { recreatedTopic } from './recreated-topic.ts'
 import { security } from './security/check.ts'
@@ -109,7 +108,6 @@ const checks: readonly Check[] = [
   recreatedTopic,
   oldBrokers,
   disturbances,
-  packed,
 ]
 
 const args = process.argv.slice(2)

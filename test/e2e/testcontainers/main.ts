@@ -6,7 +6,6 @@ import {
   type Finished,
   goSuite,
   javaSuite,
-  newestNodeSuite,
   nodeSuite,
   pythonSuite,
   quarkusSuite,
@@ -26,10 +25,6 @@ const REDPANDA_NOTICE = 'with Samsa, which behaves as Apache Kafka does, not as 
 const CHECKS: Readonly<Record<string, Check>> = {
   node: {
     suite: () => nodeSuite(['--test', '--test-reporter=tap', 'containers.test.mjs']),
-    verify: passed(/^# pass 6$/m, 'cp-kafka:7.9.0 with a Samsa broker, like Apache Kafka 3.9.'),
-  },
-  'node-newest': {
-    suite: () => newestNodeSuite(['--test', '--test-reporter=tap', 'containers.test.mjs']),
     verify: passed(/^# pass 6$/m, 'cp-kafka:7.9.0 with a Samsa broker, like Apache Kafka 3.9.'),
   },
   python: {

@@ -5,7 +5,6 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } f
 import { homedir, tmpdir } from 'node:os'
 import path from 'node:path'
 import type { RunReport } from '../../../src/cli/run/report-file.ts'
-import { downloadNode, NEWEST_MAJOR } from '../node-versions/download.ts'
 import { fetched } from '../real-clients/fetched.ts'
 import { npmPackages } from '../real-clients/npm.ts'
 import { runProgram } from '../../support/program.ts'
@@ -76,12 +75,8 @@ export async function runIsolated(
 }
 
 /** `words` are the arguments of node. */
-export function nodeSuite(
-  words: readonly string[],
-  source = path.join(here, 'node'),
-  manifest = path.join(here, 'node/package.json'),
-): Suite {
-  const cache = npmPackages('testcontainers-node', manifest)
+export function nodeSuite(words: readonly string[], source = path.join(here, 'node')): Suite {
+  const cache = npmPackages('testcontainers-node', path.join(here, 'node/package.json'))
   return {
     install: (directory) => {
       cpSync(source, directory, { recursive: true })
@@ -90,13 +85,6 @@ export function nodeSuite(
     command: [process.execPath, ...words],
     keep: [cache],
   }
-}
-
-/** Like `nodeSuite`, with the newest libraries, which do not support Node.js 20. */
-export function newestNodeSuite(words: readonly string[]): Suite {
-  const suite = nodeSuite(words, undefined, path.join(here, 'node-newest/package.json'))
-  const bin = downloadNode(NEWEST_MAJOR)
-  return { ...suite, command: [path.join(bin, 'node'), ...words], keep: [...suite.keep, bin] }
 }
 
 export function pythonSuite(source = path.join(here, 'python')): Suite {

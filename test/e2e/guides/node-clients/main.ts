@@ -1,4 +1,4 @@
-// Runs the test of the Node.js guide on Node.js 22, with the services of
+// Runs the test of the Node.js guide with the services of
 // docs/reference/nodejs-clients.md. Usage: npx tsx test/e2e/guides/node-clients/main.ts
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'

@@ -7,7 +7,7 @@ import { runProgram } from '../../../support/program.ts'
 import { Child } from '../child.ts'
 import { fetched } from '../fetched.ts'
 import { pythonOf } from '../matrix/clients/python.ts'
-import { installed, newestNode } from '../prepare.ts'
+import { installed } from '../prepare.ts'
 import { JVM } from '../toolbox.ts'
 import type { Trial } from '../trial.ts'
 
@@ -36,8 +36,7 @@ const COMMANDS: { readonly [Name in Library]: () => readonly string[] } = {
   },
   platformatic() {
     const from = path.resolve('test/e2e/real-clients/matrix/programs/node/platformatic')
-    const node = path.join(newestNode(), 'bin', 'node')
-    return [node, path.join(HERE, 'member.mjs'), installed('matrix-platformatic', from)]
+    return [process.execPath, path.join(HERE, 'member.mjs'), installed('matrix-platformatic', from)]
   },
 }
 

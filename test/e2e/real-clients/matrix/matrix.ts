@@ -3,6 +3,9 @@
 // client, and the compatibility page lists it that way.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { startApache } from '../../apache-kafka/apache.ts'
+import { RawClient } from '../../kafka-responses/raw-client.ts'
+import { until } from '../../../support/until.ts'
+import { list } from '../single-requests.ts'
 import { retried } from '../fetched.ts'
 import type { Check, Trial } from '../trial.ts'
 import type { ClientProgram } from './client-program.ts'
@@ -103,6 +106,21 @@ export function madeFrom(client: ClientProgram): string {
   return fingerprint(client, partners().get(client.name)!)
 }
 
+/** Creates and loads the offsets topic, which can take longer than a client's first group retries. */
+async function loadCoordinators(client: RawClient): Promise<void> {
+  // These IDs cover all 50 partitions.
+  const groups = Array.from({ length: 50 }, (_, i) => ({ groupId: String.fromCodePoint(65 + i) }))
+  await client.call('FindCoordinator', 3, { key: 'A', keyType: 0 })
+  await until('the group coordinators', 60_000, async () => {
+    const outcome = await client.call('OffsetFetch', 8, { groups })
+    return (
+      outcome.kind === 'reply' &&
+      list(outcome.body, 'groups').every((one) => one['errorCode'] === 0)
+    )
+  })
+  client.close()
+}
+
 async function atApache(
   trial: Trial,
   stale: readonly ClientProgram[],
@@ -124,6 +142,7 @@ async function atApache(
       const said = failed.map(([name, one]) => `${name}: ${whyOf(one)}`).join('\n           ')
       trial.figure(`Apache Kafka, ${client.name}, ${seconds.toFixed(1)} s, failed`, said || 'none')
     }
+    await loadCoordinators(await RawClient.open(apache.bootstrap))
     await playInLanes(apache.bootstrap, stale, partners(), { scenarios, each })
   } finally {
     await apache.stop()

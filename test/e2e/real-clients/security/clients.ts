@@ -6,7 +6,7 @@ import { KAFKA_VERSION } from '../../../../base/kafka-version.ts'
 import { apacheLibs, requireTool } from '../../apache-kafka/libs.ts'
 import { programOutput, runProgram } from '../../../support/program.ts'
 import { fetched } from '../fetched.ts'
-import { installed, newestNode, requireKcat } from '../prepare.ts'
+import { installed, requireKcat } from '../prepare.ts'
 import { JVM } from '../toolbox.ts'
 import { pythonOf } from '../matrix/clients/python.ts'
 
@@ -78,8 +78,7 @@ function python(environment: string, program: string): Run {
 
 function kafkajs(): Run {
   const modules = installed('matrix-kafkajs', 'test/e2e/real-clients/matrix/programs/node/kafkajs')
-  const node = path.join(newestNode(), 'bin', 'node')
-  return withFile([node, path.resolve(PROGRAMS, 'node', 'kafkajs.mjs'), modules])
+  return withFile([process.execPath, path.resolve(PROGRAMS, 'node', 'kafkajs.mjs'), modules])
 }
 
 function go(command: string): Run {

@@ -1,5 +1,5 @@
 // kafkajs has built-in support for gzip only. The other codecs are plug-ins, as its documentation
-// describes: kafkajs-snappy, lz4-napi, and zstd from node:zlib (Node 22.15 or later).
+// describes: kafkajs-snappy, lz4-napi, and zstd from node:zlib.
 import zlib from 'node:zlib'
 
 export function addCodecs(require, { CompressionCodecs, CompressionTypes }) {
