@@ -60,7 +60,9 @@ test('a malformed packet or an MQTT 5 CONNECT does not affect later parsing', ()
 test("a packet that is truncated inside a field does not corrupt the next client's packet", () => {
   const subscriptions = [{ topic: 'a/b', qos: 1 as const }]
   const whole = format.generate({ cmd: 'subscribe', messageId: 7, subscriptions })
-  expect(() => format.parse(Buffer.of(0x82, 5, 0, 7, 0, 9, 0x61))).toThrow('Cannot parse topic')
+  expect(() => format.parse(Buffer.of(0x82, 5, 0, 7, 0, 9, 0x61))).toThrow('too short')
+  // This one has a valid layout, so it fails inside the library's parser.
+  expect(() => format.parse(Buffer.of(0x82, 6, 0, 7, 0, 1, 0x61, 3))).toThrow(/QoS/)
   expect(format.parse(whole)).toMatchObject({ messageId: 7, subscriptions })
 })
 

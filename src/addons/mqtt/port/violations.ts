@@ -20,15 +20,11 @@ export function violationOf(packet: ReceivedPacket): string | undefined {
       if (packet.subscriptions.some(({ topic, nl }) => nl === true && isShared(topic))) {
         return 'a shared subscription must not set No Local'
       }
-      return packet.subscriptions.length === 0 ? NO_FILTER : undefined
-    case 'unsubscribe':
-      return packet.unsubscriptions.length === 0 ? NO_FILTER : undefined
+      return undefined
     default:
       return undefined
   }
 }
-
-const NO_FILTER = 'the packet must contain at least one topic filter [MQTT-3.8.3-3]'
 
 function violationOfMessage(topic: string, properties: Properties = {}): string | undefined {
   const { responseTopic, payloadFormat = 0, user = [] } = properties

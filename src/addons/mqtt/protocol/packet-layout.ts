@@ -3,7 +3,9 @@
 // connection [MQTT-4.8.0-1]. CONNECT and PUBLISH are checked where they are read.
 import { FieldReader, type Properties } from './properties.ts'
 import type { Version } from './publish.ts'
-import { MalformedPacket } from './reasons.ts'
+import { MalformedPacket, REASONS } from './reasons.ts'
+
+const NO_FILTER = 'the packet must contain at least one topic filter [MQTT-3.8.3-3]'
 
 /** Returns the MQTT 5 properties of the packet, if it has any. Throws MalformedPacket. */
 export function checkLayout(
@@ -48,8 +50,8 @@ function readFields(
     case 'unsuback': {
       reader.packetId()
       const properties = isFive ? reader.properties(cmd) : undefined
-      // SUBACK must have at least one code. UNSUBACK may have none, because its codes are not used.
-      if (cmd === 'suback') reader.skip(1)
+      if (cmd.endsWith('subscribe') && reader.isAtEnd())
+        throw new MalformedPacket(NO_FILTER, REASONS.PROTOCOL_ERROR)
       while (!reader.isAtEnd()) {
         if (cmd.endsWith('subscribe')) reader.text()
         // This byte holds the subscription options or a reason code. mqtt-packet checks its value.

@@ -29,6 +29,11 @@ export interface PacketFormat {
   readonly generate: (packet: Mqtt.Packet, version?: Version) => Buffer
 }
 
+/** By packet type. */
+const PACKET_NAMES = (
+  'reserved connect connack publish puback pubrec pubrel pubcomp subscribe suback unsubscribe ' +
+  'unsuback pingreq pingresp disconnect auth'
+).split(' ')
 const CONNECT = 1
 const PUBLISH = 3
 const PUBACK_HEAD = 0x40
@@ -47,8 +52,9 @@ export function loadPacketFormat(): PacketFormat {
       return checkedConnect(connect(bytes) as Mqtt.IConnectPacket, bytes)
     }
     if (bytes[0] === PUBACK_HEAD) return readPuback(bytes, version)
+    // The layout comes first, because only its errors have the reason codes of MQTT 5.
+    const ofFive = checkLayout(PACKET_NAMES[type]!, bytes, version)
     const packet = others[version](bytes) as Exclude<Mqtt.Packet, Mqtt.IPublishPacket>
-    const ofFive = checkLayout(packet.cmd, bytes, version)
     return ofFive === undefined ? packet : Object.assign(packet, { ofFive })
   }
   const generate = (packet: Mqtt.Packet, protocolVersion: Version = 4): Buffer =>
