@@ -2,13 +2,13 @@ import { expect, test, vi } from 'vitest'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { decodeRecords } from '../../../protocol/records/decode.ts'
-import { optionalModule } from '../../../protocol/records/native.ts'
 import { goldenBatches } from './golden.ts'
 
+const requested = vi.hoisted((): string[] => [])
 // As if no optional dependency were installed.
 vi.mock('../../../protocol/records/native.ts', async (original) => ({
   ...(await original<typeof import('../../../protocol/records/native.ts')>()),
-  optionalModule: vi.fn(() => undefined),
+  optionalModule: (name: string) => void requested.push(name),
 }))
 
 const CAP = 16 * 1024 * 1024
@@ -23,5 +23,5 @@ test.each(modern)(
 )
 
 test('tries to load the native CRC module exactly once', () => {
-  expect(optionalModule).toHaveBeenCalledExactlyOnceWith('@node-rs/crc32')
+  expect(requested).toEqual(['@node-rs/crc32'])
 })
