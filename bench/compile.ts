@@ -25,12 +25,12 @@ const RECIPES = {
 
 type CompiledProgram = keyof typeof RECIPES
 
-const GCC_FLAGS = ['-O2', '-std=gnu17', '-D_GNU_SOURCE', '-pthread', '-Wall', '-Wextra']
+const GCC_FLAGS = ['-O2', '-std=gnu23', '-D_GNU_SOURCE', '-pthread', '-Wall', '-Wextra']
 
 /** Error messages that indicate a missing dependency, with the Debian package that provides it. */
 const PACKAGES: readonly (readonly [RegExp, string])[] = [
   [/cannot run gcc/, 'gcc'],
-  [/cannot run go:/, 'golang (1.26 or newer)'],
+  [/cannot run go:/, 'golang (1.27 or newer)'],
   [/rdkafka\w*\.h|-lrdkafka/, 'librdkafka-dev'],
   [/std(int|io|lib)\.h: No such file/, 'libc6-dev'],
 ]

@@ -51,9 +51,9 @@ static uint64_t firstNs, endNs;
 static pthread_mutex_t resultLock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_barrier_t ready;
 
-static _Thread_local rd_kafka_t *client;
-static _Thread_local rd_kafka_topic_t *topic;
-static _Thread_local uint64_t lastNs;
+static thread_local rd_kafka_t *client;
+static thread_local rd_kafka_topic_t *topic;
+static thread_local uint64_t lastNs;
 
 static void readOptions(int count, char **arguments) {
   static const struct option known[] = {

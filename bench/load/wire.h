@@ -3,7 +3,6 @@
 #ifndef BENCH_WIRE_H
 #define BENCH_WIRE_H
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -4,7 +4,6 @@
 #define BENCH_SINK_LOG_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <unistd.h>
 
 #include "../load/result.h"
