@@ -12,7 +12,7 @@ if ! cmp -s <(cat requirements-dev.txt pyproject.toml; pwd) .venv/installed; the
 fi
 .venv/bin/ruff format --check .
 .venv/bin/ruff check .
-# The probe also runs on Python versions that the package does not support, so it has fewer rules.
+# `samsa run` loads the probe into any Python that a project uses, so the probe keeps to old syntax.
 probes=(--isolated --no-cache --line-length 100 --target-version py37 ../../src/testing/runners/probes)
 .venv/bin/ruff format --check "${probes[@]}"
 .venv/bin/ruff check --select B,E,F,I,W "${probes[@]}"

@@ -60,7 +60,7 @@ def run_script(checkout: Path, script: str, *arguments: str) -> None:
     if node is None:
         raise RuntimeError(
             "Cannot build samsa-kafka from source: node is not on the PATH. Install "
-            "Node.js 20.19 or newer with npm, or install a wheel of samsa-kafka."
+            "Node.js 26 or newer with npm, or install a wheel of samsa-kafka."
         )
     command = [node, script, *arguments]
     if subprocess.run(command, cwd=checkout, stdin=subprocess.DEVNULL, check=False).returncode:

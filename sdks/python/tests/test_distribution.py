@@ -18,7 +18,7 @@ MANIFEST = json.loads((CHECKOUT / "package.json").read_text())
 
 def test_the_versions_agree_with_package_json() -> None:
     assert metadata.version("samsa-kafka") == MANIFEST["version"]
-    assert MANIFEST["engines"]["node"] == ">={}.{}".format(*_runtime.MIN_NODE)
+    assert MANIFEST["engines"]["node"] == f">={_runtime.MIN_NODE}"
     assert not metadata.requires("samsa-kafka")
 
 

@@ -152,10 +152,10 @@ def test_proxy_variables_and_output_of_a_node_wrapper_are_ignored(project: Proje
 @pytest.mark.parametrize(
     ("script", "message"),
     [
-        ("echo v20.18.3", "(from SAMSA_NODE) is Node.js 20.18.3, which is too old. Install Node"),
+        ("echo v25.9.0", "(from SAMSA_NODE) is Node.js 25.9.0, which is too old. Install Node"),
         ("echo broken >&2; exit 1", "is not a working Node.js: `--version` printed 'broken'"),
         (
-            '[ "$1" = --version ] && echo v22.0.0 || { echo "samsa: No memory." >&2; exit 3; }',
+            '[ "$1" = --version ] && echo v26.0.0 || { echo "samsa: No memory." >&2; exit 3; }',
             "Samsa failed to start. Its process exited with code 3.\nsamsa: No memory.",
         ),
     ],
@@ -166,7 +166,7 @@ def test_an_unusable_node_gets_a_clear_error(project: Project, script: str, mess
 
 
 def test_a_start_that_hangs_times_out(project: Project) -> None:
-    node = project.fake_node('[ "$1" = --version ] && echo v22.0.0 || read -r line')
+    node = project.fake_node('[ "$1" = --version ] && echo v26.0.0 || read -r line')
     script = f"from samsa_kafka import _process\n_process.START_TIMEOUT_SECONDS = 0\n{START}"
     assert "It was not ready within 0 s." in project.python(script, code=1, SAMSA_NODE=node)
 

@@ -1,7 +1,7 @@
 """Records with Avro, Protobuf and JSON schemas."""
 
 import json
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from decimal import Decimal
 from urllib.request import Request, urlopen
 from uuid import UUID
@@ -32,7 +32,7 @@ def test_keeps_long_integers_and_bytes(kafka: Kafka, subject: str) -> None:
 
 
 def test_supports_tombstones_messages_and_logical_types(kafka: Kafka) -> None:
-    at, amount = datetime(2030, 1, 31, tzinfo=timezone.utc), Decimal("1.00000000000000000001")
+    at, amount = datetime(2030, 1, 31, tzinfo=UTC), Decimal("1.00000000000000000001")
     kafka.produce("t", None, value_schema="avro")
     kafka.produce(
         "t", {"reason": "late"}, value_schema={"subject": "protobuf", "message": "Refund"}
@@ -78,7 +78,7 @@ def test_points_to_decoded_when_bytes_are_compared(kafka: Kafka) -> None:
 
 
 def test_waits_for_the_values_that_it_produces(kafka: Kafka) -> None:
-    at, amount = datetime(2030, 1, 31, tzinfo=timezone.utc), Decimal("1.50")
+    at, amount = datetime(2030, 1, 31, tzinfo=UTC), Decimal("1.50")
     payment = {"at": at, "sum": amount, "rate": 1}
     kafka.produce("t", {"ids": [str(UUID(int=7))]})
     for other in ({"at": at.replace(day=1)}, {"sum": Decimal(2)}, {}):

@@ -56,7 +56,7 @@ class _Reader(io.RawIOBase):
         self._socket = socket
         self._timeout_seconds = min(timeout_seconds, MAX_WAIT_SECONDS)
 
-    def makefile(self, mode: str) -> "io.BufferedReader":
+    def makefile(self, mode: str) -> io.BufferedReader:
         return io.BufferedReader(self)
 
     def readable(self) -> bool:

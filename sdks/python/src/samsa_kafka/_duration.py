@@ -3,12 +3,11 @@
 import math
 import re
 from datetime import timedelta
-from typing import TypeAlias
 
-Duration: TypeAlias = float | timedelta | str
+type Duration = float | timedelta | str
 """Seconds, a timedelta, or a string such as "500ms", "30s", "10m", "2h" or "7d"."""
 
-Timeout: TypeAlias = float | timedelta
+type Timeout = float | timedelta
 """Seconds or a timedelta."""
 
 DEFAULT_TIMEOUT = 10.0

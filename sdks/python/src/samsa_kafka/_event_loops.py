@@ -21,7 +21,7 @@ POLL_SECONDS = 0.001
 ITERATIONS_PER_POLL = 16
 
 # The loops that outlive a test, each with the thread that runs it.
-shared_loops: "dict[AbstractEventLoop, threading.Thread]" = {}
+shared_loops: dict[AbstractEventLoop, threading.Thread] = {}
 
 
 def call_while_loops_run(send: Callable[[], PendingResponse]) -> None:

@@ -3,7 +3,7 @@
 import builtins
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
 from ._clusters import Lease
 from ._control import without_none
@@ -11,7 +11,7 @@ from ._errors import SamsaError
 
 __tracebackhide__ = True
 
-HazardKind: TypeAlias = Literal[
+type HazardKind = Literal[
     "redeliver", "lost-ack", "skew", "gaps", "tombstones", "duplicates", "failed-send", "malformed"
 ]
 

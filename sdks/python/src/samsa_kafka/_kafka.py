@@ -1,7 +1,6 @@
 """The fixture through which a test controls its broker."""
 
 import os
-import sys
 from collections.abc import Iterable, Mapping, Sequence
 from difflib import get_close_matches
 from pathlib import Path
@@ -60,12 +59,12 @@ def start_kafka(
     mqtt_routes: Sequence[str] | None = None,
     mqtt_port: int | None = None,
     trace: bool | str | os.PathLike[str] | None = None,
-) -> "Kafka":
+) -> Kafka:
     """Returns a running in-memory broker. Use it in a `with` statement, or call `stop()`.
 
     Each call gets a separate broker, but one with no options other than `topics` is reset and
     reused after `stop()`. If the `with` block raises an exception, the broker's diagnostics are
-    added to it as a note, or printed on Python 3.10.
+    added to it as a note.
 
     Args:
         topics: The topics that exist after each reset, such as `["orders"]` or `{"orders": 3}`.
@@ -381,7 +380,7 @@ class Kafka:
             )
         release_lease(self._lease)
 
-    def __enter__(self) -> "Kafka":
+    def __enter__(self) -> Kafka:
         return self
 
     def __exit__(
@@ -399,11 +398,7 @@ class Kafka:
                 place = f"{file.name}:{traceback.tb_lineno}"
                 parts.append(self._lease.trace_failure(place, error, file))
             if report := "\n".join(filter(None, parts)):
-                note = f"Samsa diagnostics:\n{report}"
-                if sys.version_info >= (3, 11):
-                    error.add_note(note)
-                else:
-                    print(note, file=sys.stderr)
+                error.add_note(f"Samsa diagnostics:\n{report}")
         finally:
             release_lease(self._lease)
 

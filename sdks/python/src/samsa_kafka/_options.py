@@ -5,11 +5,11 @@ import os
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TypeAlias, TypedDict, TypeVar
+from typing import TypedDict
 
 __tracebackhide__ = True
 
-Config: TypeAlias = Mapping[str, str | int | float | bool]
+type Config = Mapping[str, str | int | float | bool]
 
 
 class Topic(TypedDict, total=False):
@@ -19,7 +19,7 @@ class Topic(TypedDict, total=False):
     config: Config
 
 
-Topics: TypeAlias = Mapping[str, int | Topic] | Iterable[str]
+type Topics = Mapping[str, int | Topic] | Iterable[str]
 """Topic names, or a mapping from names to partition counts or settings."""
 
 OPTION_NAMES = (
@@ -39,8 +39,6 @@ OPTION_NAMES = (
 )
 DEFAULT_TRACE_FOLDER = "samsa-traces"
 
-_Value = TypeVar("_Value")
-
 
 @dataclass(frozen=True)
 class Options:
@@ -52,7 +50,7 @@ class Options:
     # The folder for traces. It is empty if tracing is turned off, and None if it is not set.
     trace: str | None = None
 
-    def overridden_by(self, other: "Options") -> "Options":
+    def overridden_by(self, other: Options) -> Options:
         """Merges topics, configuration keys and users by name, and replaces the other options."""
         cluster = dict(self.cluster)
         for name, value in other.cluster.items():
@@ -173,7 +171,7 @@ def _users_to_json(users: object) -> dict[str, str]:
     raise TypeError("Invalid users: expected a mapping of names to passwords, which are strings.")
 
 
-def _expect(name: str, value: object, kind: type[_Value], expected: str) -> _Value:
+def _expect[Value](name: str, value: object, kind: type[Value], expected: str) -> Value:
     if isinstance(value, kind) and (kind is bool or not isinstance(value, bool)):
         return value
     raise TypeError(f"Invalid {name}: expected {expected}, got {value!r}.")

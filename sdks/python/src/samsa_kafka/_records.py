@@ -6,17 +6,17 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from datetime import date, time
 from decimal import Decimal
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 from uuid import UUID
 
 from ._control import Fields, without_none
 
 __tracebackhide__ = True
 
-Headers: TypeAlias = Mapping[str, str | bytes | None] | Sequence[tuple[str, str | bytes | None]]
+type Headers = Mapping[str, str | bytes | None] | Sequence[tuple[str, str | bytes | None]]
 """A mapping, or (name, value) pairs as in the Kafka clients, in which a name may repeat."""
-Partitioner: TypeAlias = Literal["murmur2", "crc32", "fnv1a"]
-SchemaChoice: TypeAlias = str | Mapping[str, str | int]
+type Partitioner = Literal["murmur2", "crc32", "fnv1a"]
+type SchemaChoice = str | Mapping[str, str | int]
 """A subject, or a mapping with "subject", and optionally "version" and a Protobuf "message"."""
 
 DECODE: Fields = {"decode": "true"}

@@ -13,10 +13,10 @@ from ._errors import SamsaError
 __tracebackhide__ = True
 
 PACKAGE = Path(__file__).resolve().parent
-MIN_NODE = (20, 19)
+MIN_NODE = 26
 VERSION_TIMEOUT_SECONDS = 60
 
-_NEEDED = f"Node.js {MIN_NODE[0]}.{MIN_NODE[1]} or newer"
+_NEEDED = f"Node.js {MIN_NODE} or newer"
 _ADVICE = (
     f"Install {_NEEDED}, set SAMSA_NODE to the path of such a binary, or install a platform wheel "
     "of samsa-kafka, which includes Node.js."
@@ -76,12 +76,12 @@ def _check_version(node: str, origin: str) -> str:
             f"{_ADVICE}"
         ) from None
     output = (result.stdout + result.stderr).decode(errors="replace").strip()
-    version = re.search(r"^v((\d+)\.(\d+)\.\d+)", output, re.MULTILINE)
+    version = re.search(r"^v((\d+)\.\d+\.\d+)", output, re.MULTILINE)
     if version is None:
         raise SamsaError(
             f"{node} ({origin}) is not a working Node.js: `--version` printed {output!r}. {_ADVICE}"
         )
-    if (int(version[2]), int(version[3])) < MIN_NODE:
+    if int(version[2]) < MIN_NODE:
         raise SamsaError(f"{node} ({origin}) is Node.js {version[1]}, which is too old. {_ADVICE}")
     return node
 

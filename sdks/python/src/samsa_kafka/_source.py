@@ -28,7 +28,7 @@ def _lambdas_in(file: str) -> list[tuple[int, str]]:
     try:
         nodes = ast.walk(ast.parse("".join(linecache.getlines(file))))
         return [(node.lineno, ast.unparse(node)) for node in nodes if isinstance(node, ast.Lambda)]
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return []
 
 

@@ -5,9 +5,9 @@ import enum
 import inspect
 import selectors
 from collections.abc import Callable, Iterable, Mapping
-from datetime import date, datetime, time, timezone
+from datetime import UTC, date, datetime, time
 from decimal import Decimal
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 from uuid import UUID
 
 from ._clusters import Lease
@@ -34,7 +34,7 @@ class _Unspecified(enum.Enum):
 
 
 ANY: Final = _Unspecified.ANY
-Text: TypeAlias = str | bytes | _Unspecified | None
+type Text = str | bytes | _Unspecified | None
 """The key or value to wait for. Unlike None, ANY matches every record."""
 
 
@@ -61,7 +61,7 @@ def matches_fields(fields: Fields) -> Predicate:
         parts = [getattr(record, name.replace("Key", "_key")) for name in fields]
         try:
             return _contains([one() if callable(one) else one for one in parts], [*fields.values()])
-        except (ValueError, ArithmeticError):
+        except ValueError, ArithmeticError:
             # The record cannot be decoded, or a field has another type.
             return False
 
@@ -75,14 +75,14 @@ def _contains(actual: Any, wanted: object) -> bool:
         )
     if isinstance(wanted, list | tuple):
         is_alike = isinstance(actual, list) and len(actual) == len(wanted)
-        return is_alike and all(map(_contains, actual, wanted))
+        return is_alike and all(map(_contains, actual, wanted, strict=True))
     if isinstance(wanted, date | time):
         actual = type(wanted).fromisoformat(str(actual).replace("Z", "+00:00"))
     elif isinstance(wanted, Decimal | UUID):
         actual = type(wanted)(str(actual))
     if isinstance(wanted, datetime):
         # As in produce(), a time without a zone is in UTC.
-        actual, wanted = (at.replace(tzinfo=at.tzinfo or timezone.utc) for at in (actual, wanted))
+        actual, wanted = (at.replace(tzinfo=at.tzinfo or UTC) for at in (actual, wanted))
     return bool(actual == wanted) and isinstance(actual, bool) == isinstance(wanted, bool)
 
 
