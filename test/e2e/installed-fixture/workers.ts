@@ -38,7 +38,7 @@ async function pytest(scratch: string, step: Step): Promise<void> {
   const packages = [
     '-r',
     'requirements.txt',
-    'pytest-xdist==3.8.0',
+    'pytest-xdist==3.9.0',
     '-e',
     path.resolve('sdks/python'),
   ]
