@@ -8,16 +8,25 @@ const CHUNK_BYTES = 256 * 1024
 let start: number | undefined
 
 export function standardInput(): AsyncIterable<Uint8Array> {
-  if (!fstatSync(0).isFile()) return process.stdin
+  if (!isFile()) return process.stdin
   start ??= currentPosition()
   return createReadStream('', { fd: 0, start, autoClose: false, highWaterMark: CHUNK_BYTES })
 }
 
 /** Returns undefined unless standard input is a regular file. */
 export function inputFile(): AsyncIterable<Uint8Array> | undefined {
-  if (!fstatSync(0).isFile()) return undefined
+  if (!isFile()) return undefined
   start ??= currentPosition()
   return chunks(start)
+}
+
+function isFile(): boolean {
+  try {
+    return fstatSync(0).isFile()
+  } catch {
+    // Wine can read a descriptor that it has inherited from Linux, but cannot describe it.
+    return false
+  }
 }
 
 /**

@@ -26,3 +26,20 @@ test('every reading of a redirected file starts where the shell has stopped read
   )
   expect(stdout, stderr).toBe('row\n'.repeat(3))
 })
+
+test('reads an input without file information as a stream, as under Wine', () => {
+  const program = `
+    import fs from 'node:fs'
+    import { syncBuiltinESMExports } from 'node:module'
+    import { inputFile, standardInput } from ${JSON.stringify(MODULE.href)}
+    fs.fstatSync = () => { throw Object.assign(new Error('fstat'), { code: 'EBADF' }) }
+    syncBuiltinESMExports()
+    process.stdout.write(inputFile() + ' ')
+    for await (const chunk of standardInput()) process.stdout.write(chunk)`
+  const { stdout, stderr } = spawnSync(
+    process.execPath,
+    ['--input-type=module', '--eval', program],
+    { input: 'row\n', encoding: 'utf8' },
+  )
+  expect(stdout, stderr).toBe('undefined row\n')
+})
