@@ -1,10 +1,9 @@
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parse } from 'acorn'
 import { afterAll, expect, test } from 'vitest'
-import { copyDirectory } from '../support/copy-directory.ts'
 import { sampledTest } from '../support/full-test.ts'
 import { localEnvironment } from '../support/subprocess.ts'
 
@@ -15,7 +14,7 @@ afterAll(() => rmSync(home, { recursive: true }))
 function versionFrom(directory, ...flags) {
   const bin = path.join(home, directory, 'bin')
   mkdirSync(bin, { recursive: true })
-  copyDirectory('bin', bin)
+  cpSync('bin', bin, { recursive: true })
   const words = [...flags, path.join(bin, 'samsa'), '--version']
   const { status, stdout, stderr } = spawnSync(process.execPath, words, {
     encoding: 'utf8',

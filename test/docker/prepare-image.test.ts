@@ -1,5 +1,5 @@
 // Runs prepare-image in a folder, and compares the result with the paths that `samsa compose` expects.
-import { lstatSync, mkdirSync, readdirSync, readlinkSync, symlinkSync } from 'node:fs'
+import { cpSync, lstatSync, mkdirSync, readdirSync, readlinkSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
 import {
@@ -9,7 +9,6 @@ import {
   WRITABLE_FOLDERS,
   withoutLinks,
 } from '../../src/cli/compose/image-paths.ts'
-import { copyDirectory } from '../support/copy-directory.ts'
 import { skipWithout } from '../support/platform.ts'
 import { root } from '../support/source-tree.ts'
 import { ImageRoot } from './image-root.ts'
@@ -23,8 +22,8 @@ test('the lists of `samsa compose` have exactly the paths of the image', async (
   const at = (file: string) => image.path + file
   symlinkSync('usr/bin', at('/bin'))
   for (const folder of ['/opt', '/home/node']) mkdirSync(at(folder), { recursive: true })
-  copyDirectory(path.join(root, 'docker/bin'), at('/usr/local/bin'))
-  copyDirectory(path.join(root, 'config'), at(`${PACKAGE_FOLDER}/config`))
+  cpSync(path.join(root, 'docker/bin'), at('/usr/local/bin'), { recursive: true })
+  cpSync(path.join(root, 'config'), at(`${PACKAGE_FOLDER}/config`), { recursive: true })
   for (const name of readdirSync(path.join(root, 'bin')).filter((one) => one.endsWith('.sh'))) {
     image.write(`${PACKAGE_FOLDER}/bin/${name}`, '')
   }

@@ -1,10 +1,9 @@
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { programOf } from '../../scripts/common-js.mjs'
-import { copyDirectory } from '../support/copy-directory.ts'
 
 test.each([
   ['cannot be looked up', "throw Object.assign(new Error('ENOENT'), { code: 'ERR_SYSTEM_ERROR' })"],
@@ -12,7 +11,7 @@ test.each([
 ])('bin/samsa starts without a code cache if the home directory %s', (_, homedir) => {
   const root = mkdtempSync(path.join(tmpdir(), 'samsa-no-home-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
-  copyDirectory('bin', path.join(root, 'bin'))
+  cpSync('bin', path.join(root, 'bin'), { recursive: true })
   mkdirSync(path.join(root, 'dist'))
   writeFileSync(
     path.join(root, 'dist', 'cli.cjs'),

@@ -1,7 +1,6 @@
 // Finds the data that the releases have written. README.md lists the releases and their formats.
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { copyDirectory } from '../support/copy-directory.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
 
 /** Returns the commits that have an archive of this name. Throws if there is none. */
@@ -25,6 +24,6 @@ export function notesOf(commit: string, name: string) {
 /** Returns the path of a copy, which exists until the test finishes. */
 export function scratchCopy(commit: string, name: string): string {
   const copy = scratchDirectory()
-  copyDirectory(recordedPath(commit, name), copy)
+  cpSync(recordedPath(commit, name), copy, { recursive: true })
   return copy
 }

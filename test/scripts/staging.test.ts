@@ -5,7 +5,6 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { beforeEach, expect, test } from 'vitest'
 import { isReplacing, recover } from '../../scripts/staging.mjs'
-import { copyDirectory } from '../support/copy-directory.ts'
 import { skipWithout } from '../support/platform.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
 import { localEnvironment } from '../support/subprocess.ts'
@@ -120,7 +119,7 @@ test('leaves the folder of a running process alone', () => {
 })
 
 test('the real build keeps dist/ if it fails', () => {
-  for (const name of ['bin', 'scripts']) copyDirectory(name, path.join(root, name))
+  for (const name of ['bin', 'scripts']) fs.cpSync(name, path.join(root, name), { recursive: true })
   const wat = 'protocol/records/compression/blocks.wat'
   writeAll(root, { 'package.json': '{}', 'src/index.ts': '', [wat]: fs.readFileSync(wat, 'utf8') })
   for (const name of ['esbuild', 'polywasm', 'watr', 'zstddec']) {

@@ -103,8 +103,7 @@ function otherDecoder(encoding: string): Decode {
   const lenient = new TextDecoder(encoding)
   const strict = new TextDecoder(encoding, { fatal: true })
   return (bytes, isLast) => {
-    // Without `stream`, some releases of Node decode Windows-1252 as ISO 8859-1.
-    const text = lenient.decode(bytes, { stream: true }) + (isLast ? lenient.decode() : '')
+    const text = lenient.decode(bytes, { stream: !isLast })
     try {
       strict.decode(bytes, { stream: !isLast })
       return { bytes, text, isValid: true }

@@ -1,4 +1,5 @@
 // Tests the comparison at startup in the cases that random/changed-job.test.ts does not generate.
+import { cpSync } from 'node:fs'
 import path from 'node:path'
 import { startBroker } from 'samsa'
 import * as streams from 'samsa/streams'
@@ -21,7 +22,6 @@ import { Client, commitOffsets, Consumer, KafkaError } from '../../../src/client
 import { partitionOfKey } from '../../../src/client/partitioner.ts'
 import { AT_STAGE, samsa } from './printed-command.ts'
 import { topologyOf } from '../../release/shop-application.ts'
-import { copyDirectory } from '../../support/copy-directory.ts'
 import { readManual } from '../../support/manual.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
 import { GUARANTEES, text } from './stage.ts'
@@ -360,7 +360,7 @@ test('a reset is reported if only a partition with a higher offset repeats recor
 test('the offsets that 6cc728f5 has committed, without a layout, cause no warning', async () => {
   const dataDir = scratchDirectory()
   const recorded = path.join(import.meta.dirname, '../../release/6cc728f5/changelogs/node1')
-  copyDirectory(recorded, dataDir)
+  cpSync(recorded, dataDir, { recursive: true })
   // The broker has the real clock, so retention would delete the old records.
   const config = { 'log.initial.task.delay.ms': '86400000' }
   const broker = await startBroker({ port: 0, dataDir, config })

@@ -1,5 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -15,7 +16,6 @@ import { readFiles } from '../../../src/cli/shared/project/files.ts'
 import { projectFiles } from '../../../src/cli/example/project.ts'
 import { runProgram } from '../../../src/cli/process/child.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
-import { copyDirectory } from '../../support/copy-directory.ts'
 import { skipWithout, skipWithoutPrograms } from '../../support/platform.ts'
 import { listFiles, root } from '../../support/source-tree.ts'
 import { temporaryFolder } from '../exercise/temporary-folder.ts'
@@ -159,7 +159,7 @@ test('an installed Samsa puts itself into the copy as a tarball', async (context
   skipWithoutPrograms(context, 'tar', 'gzip')
   const installed = temporaryFolder({ 'package.json': JSON.stringify(manifest), LICENSE: '' })
   for (const name of ['bin', 'examples/lib', 'examples/testing']) {
-    copyDirectory(path.join(root, name), path.join(installed, name))
+    cpSync(path.join(root, name), path.join(installed, name), { recursive: true })
   }
   const files = await projectFiles(installed, exampleNamed('testing'))
   const tarball = `vendor/samsa-${manifest.version}.tgz`
@@ -182,7 +182,9 @@ sampledTest(3).for([['activity', 'lib'], ['metrics', 'lib'], ['metrics']])(
     for (const name of ['src', 'node_modules']) mkdirSync(path.join(project, name))
     symlinkSync(root, path.join(project, 'node_modules/samsa'))
     for (const name of names) {
-      copyDirectory(path.join(root, 'examples', name), path.join(project, 'demos', name))
+      cpSync(path.join(root, 'examples', name), path.join(project, 'demos', name), {
+        recursive: true,
+      })
     }
     const script = path.join(project, 'demos', names[0]!, 'run.sh')
     const { status, stderr } = spawnSync('bash', [script, '--verify'], { encoding: 'utf8' })
