@@ -10,11 +10,13 @@ switches=(fast)
 
 # Homebrew has no formula for the client, so on macOS it goes into a virtual environment.
 venv=${TEST_CACHE_DIR:-$HOME/.cache/samsa}/taxi-venv
-python=/usr/bin/python3
-[ ! -x "$venv/bin/python" ] || python=$venv/bin/python
-needs python3-kafka python@3.11 "$python" -c 'import kafka'
-# The tutorial's email.py breaks newer versions of the client, and this version needs Python 3.11 or older.
-stop_if_missing "python3.11 -m venv '$venv' && '$venv/bin/pip' install kafka-python==2.0.2"
+# Keep the tutorial's email.py from shadowing the standard module of that name, which the client imports.
+export PYTHONSAFEPATH=1
+for python in "$venv/bin/python" python3 /usr/bin/python3; do
+  ! "$python" -c 'import kafka' 2>/dev/null || break
+done
+needs python3-kafka python "$python" -c 'import kafka'
+stop_if_missing "python3 -m venv --clear '$venv' && '$venv/bin/pip' install kafka-python==3.0.13"
 
 KAFKA_PORT=$(port KAFKA_PORT 9092)
 start_broker --log-level debug

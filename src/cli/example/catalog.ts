@@ -20,7 +20,7 @@ export const EXAMPLES: readonly Example[] = [
   { name: 'vehicles', summary: 'Telemetry with OAuth and ACLs', needs: [] },
   scriptExample('commit-log', 'A store on a compacted topic'),
   scriptExample('metrics', 'One feed from several services'),
-  scriptExample('taxi', "A tutorial's Python programs", 'python3-kafka'),
+  scriptExample('taxi', "A tutorial's Python programs", 'kafka-python'),
   scriptExample('five-apis', "Each of Kafka's five APIs", 'Java and Maven for Connect'),
   scriptExample('wordcount-java', "Kafka Streams' WordCountDemo", 'Java', 'Maven'),
   scriptExample('flume', 'From a topic into HDFS', 'Java', 'Maven'),

@@ -35,7 +35,7 @@ test('lists every example with its needs, in 80 columns and as JSON', async () =
   expect(new Set(listed)).toEqual(new Set(folders))
   const { out } = await example([])
   expect(out).toMatch(/^smart-meter .* only Node\.js$/m)
-  expect(out).toMatch(/^taxi .* bash, python3-kafka$/m)
+  expect(out).toMatch(/^taxi .* bash, kafka-python$/m)
   expect(out).not.toMatch(/.{81}/)
 })
 

@@ -1,18 +1,20 @@
 // Checks the taxi example as its README describes it: four programs quoted from a tutorial,
-// Debian's python3-kafka 2.0.2, and a broker with default settings on a free port.
+// the current kafka-python, and a broker with default settings on a free port.
 import { execFile } from 'node:child_process'
+import path from 'node:path'
 import { promisify } from 'node:util'
-import { requirePython } from './prepare.ts'
+import { pythonOf } from './matrix/clients/python.ts'
 import type { Check } from './trial.ts'
 
 export const taxi: Check = {
   name: 'taxi',
-  about: 'python3-kafka 2.0.2 runs examples/taxi/run.sh --verify',
+  about: 'kafka-python runs examples/taxi/run.sh --verify',
   isMostlyAsleep: true,
   async run(trial) {
-    requirePython('kafka', 'python3-kafka')
+    const PATH = [path.dirname(pythonOf('kafka-python-3')), process.env.PATH].join(path.delimiter)
+    const env = { ...process.env, PATH }
     const run = promisify(execFile)
-    const printed = await run('bash', ['examples/taxi/run.sh', '--verify']).then(
+    const printed = await run('bash', ['examples/taxi/run.sh', '--verify'], { env }).then(
       ({ stdout }) => stdout,
       ({ message, stdout }: { message: string; stdout: string }) => `${message}\n${stdout}`,
     )
