@@ -26,9 +26,9 @@ if [ -n "$verify" ] && [ -z "$language" ]; then
 fi
 
 if [ "$language" = java ]; then
-  { has_java 17 jdk && maven_jars clients 'Kafka Streams 4.4.0' 95 "$here/java/pom.xml"; } || skip_example 'the Java programs'
+  { has_java jdk && maven_jars clients 'Kafka Streams 4.4.0' 95 "$here/java/pom.xml"; } || skip_example 'the Java programs'
 fi
-if ! { has_java 17 && maven_jars worker 'Kafka Connect 4.3.1' 35 "$here/worker/pom.xml"; }; then
+if ! { has_java && maven_jars worker 'Kafka Connect 4.4.0' 35 "$here/worker/pom.xml"; }; then
   skip_part 'Connect'
   worker=
 fi

@@ -10,7 +10,7 @@ exec 4<&0 </dev/null
 . "$here/../lib/maven.sh"
 stop_if_missing
 
-{ has_java 17 &&
+{ has_java &&
   maven_jars agent 'Flume 1.11.0 (1 of 2)' 110 "$here/agent/pom.xml" &&
   maven_jars hdfs 'HDFS 3.5.0 (2 of 2)' 75 "$here/hdfs/pom.xml"; } || skip_example 'this example'
 

@@ -1,5 +1,5 @@
 # Checks for Java and downloads programs with Maven. A run.sh sources this file after demo.sh:
-#   has_java 17 || skip_example 'this example'
+#   has_java || skip_example 'this example'
 #   maven_jars flume 'Flume 1.11.0' 70 "$here/flume/pom.xml"
 #   start flume "${JAVA[@]}" -Xmx128m -cp "$flume/*" ...
 # Maven does the downloading, so the mirrors, proxies and credentials in the user's settings.xml apply.
@@ -7,18 +7,20 @@
 cache=${TEST_CACHE_DIR:-$HOME/.cache/samsa}
 # These flags make the JVM start faster and use less memory than the defaults, which suit long-running servers.
 JAVA=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData)
+# Kafka loads native libraries, such as RocksDB, about which Java otherwise warns.
+JAVA+=(--enable-native-access=ALL-UNNAMED)
 # When has_java or maven_jars fails, it stores the reason in this variable.
 why=
 
-has_java() { # VERSION [jdk]: succeeds if that Java version or a later one is installed; "jdk" also requires a compiler
-  local modules found package=default-jre-headless advice
-  [ -z "${2:-}" ] || package=default-jdk-headless
-  advice="apt-get install -y $package, or brew install --cask temurin@21"
+has_java() { # [jdk]: succeeds if Java 25 or later is installed; "jdk" also requires a compiler
+  local modules found package=openjdk-25-jre-headless advice
+  [ -z "${1:-}" ] || package=openjdk-25-jdk-headless
+  advice="apt-get install -y $package, or brew install --cask temurin@25"
   modules=$(java --list-modules 2>/dev/null) || modules=
   found=$(sed -n 's/^java\.base@\([0-9]*\).*/\1/p' <<<"$modules")
-  if [ "${found:-0}" -lt "$1" ]; then
-    why="it needs Java $1 or later${found:+, but found Java $found} ($advice)"
-  elif [ -n "${2:-}" ] && [[ $modules != *jdk.compiler@* ]]; then
+  if [ "${found:-0}" -lt 25 ]; then
+    why="it needs Java 25 or later${found:+, but found Java $found} ($advice)"
+  elif [ -n "${1:-}" ] && [[ $modules != *jdk.compiler@* ]]; then
     why="it needs Java's compiler ($advice)"
   else
     return 0
@@ -57,7 +59,7 @@ from_maven() { # VARIABLE WHAT MEGABYTES DIRECTORY GOAL OPTION...
   [[ $cache != "$HOME"/* ]] || shown="~${cache#"$HOME"}"
   echo "  The download is cached in $shown." >&2
   # Maven keeps every completed file, so an interrupted download resumes. -U makes it retry files that failed before.
-  start maven run_maven "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:$goal" -B -U \
+  start maven run_maven "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:$goal" -B -U \
     -DoutputDirectory="$work/maven/fetched" "$@"
   show_download
   if ! wait "$(pid_of maven)"; then

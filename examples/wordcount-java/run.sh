@@ -10,7 +10,7 @@ exec 4<&0 </dev/null
 . "$here/../lib/maven.sh"
 
 stop_if_missing
-has_java 17 && maven_jars jars 'Kafka Streams 4.4.0' 100 "$here/pom.xml" || skip_example 'this example'
+has_java && maven_jars jars 'Kafka Streams 4.4.0' 100 "$here/pom.xml" || skip_example 'this example'
 
 KAFKA_PORT=$(port KAFKA_PORT 9092)
 export KAFKA=localhost:$KAFKA_PORT

@@ -9,7 +9,7 @@ import { findProgram } from '../../../lib/installed.ts'
 
 /** There, Maven is a batch file, which needs a shell. */
 const IS_WINDOWS = process.platform === 'win32'
-const UNPACK = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:unpack'
+const UNPACK = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack'
 const TIMEOUT_MS = 900_000
 const PROGRESS_MS = 10_000
 

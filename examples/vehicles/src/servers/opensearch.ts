@@ -19,10 +19,10 @@ import type { Workspace } from '../../../lib/workspace.ts'
 import { portOf } from '../settings.ts'
 import { hasMaven, unpackWithMaven } from './maven.ts'
 
-const VERSION = '2.19.6'
+const VERSION = '3.6.0'
 const NAME = `opensearch-${VERSION}`
 const ARTIFACT = `org.opensearch.distribution.integ-test-zip:opensearch:${VERSION}`
-const INSTALL_JAVA = installAdvice({ apt: 'default-jre-headless', brew: '--cask temurin@21' })
+const INSTALL_JAVA = installAdvice({ apt: 'openjdk-25-jre-headless', brew: '--cask temurin@25' })
 const INSTALL_MAVEN = installAdvice({ apt: 'maven', brew: 'maven' })
 /** The user and the group `nobody`. */
 const NOBODY = { uid: 65_534, gid: 65_534 }
@@ -43,9 +43,9 @@ export async function findOpenSearch(
   }
   const java = findProgram('java')
   const version = java === undefined ? 0 : versionOf(java)
-  if (java === undefined || version < 11 || version > 23) {
+  if (java === undefined || version < 25) {
     const found = version > 0 ? `, and not Java ${version}` : ''
-    return { problem: `OpenSearch needs Java 11 to 23${found}.\n${INSTALL_JAVA}` }
+    return { problem: `it needs Java 25 or later${found}.\n${INSTALL_JAVA}` }
   }
   const isRoot = process.getuid?.() === 0
   if (isRoot && !admitNobody(workspace.folder)) {
@@ -56,7 +56,7 @@ export async function findOpenSearch(
   const download = path.join(cache, NAME)
   if (!existsSync(download)) {
     if (!hasMaven()) return { problem: `Maven is needed to download OpenSearch.\n${INSTALL_MAVEN}` }
-    console.error(`Downloading OpenSearch with Maven (56 MB, only once) to ${download}\n`)
+    console.error(`Downloading OpenSearch with Maven (162 MB, only once) to ${download}\n`)
     try {
       await unpackWithMaven(ARTIFACT, download)
     } catch (error) {

@@ -1,7 +1,5 @@
 package shop;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -15,6 +13,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import tools.jackson.databind.ObjectMapper;
 
 /** Writes an invoice for each paid order. */
 public class Billing implements Runnable {
@@ -43,7 +42,7 @@ public class Billing implements Runnable {
       while (running) {
         for (var record : consumer.poll(Duration.ofMillis(100))) {
           var order = json.readTree(record.value());
-          var id = order.get("id").asText();
+          var id = order.get("id").asString();
           if (!order.get("paid").asBoolean() || billed.contains(id)) continue;
           var invoice = json.createObjectNode();
           invoice.set("order", order.get("id"));
@@ -57,7 +56,7 @@ public class Billing implements Runnable {
           // The next poll rejoins the group, which then reads the uncommitted orders again.
         }
       }
-    } catch (IOException | ExecutionException | InterruptedException error) {
+    } catch (ExecutionException | InterruptedException error) {
       throw new IllegalStateException(error);
     }
   }
