@@ -1,6 +1,4 @@
 // This program writes invoices, but it loses an order if it is killed at the wrong moment. See TASK.md.
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +8,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 public class Main {
   static final ObjectMapper JSON = new ObjectMapper();
@@ -21,7 +21,7 @@ public class Main {
     return properties;
   }
 
-  public static void main(String[] args) throws Exception {
+  void main() throws Exception {
     System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", "warn");
     var producerConfig = common();
     var producer = new KafkaProducer<>(producerConfig, new StringSerializer(), new StringSerializer());
@@ -38,7 +38,7 @@ public class Main {
       consumer.commitSync();
       for (var record : records) {
         JsonNode order = JSON.readTree(record.value());
-        String id = order.get("id").asText();
+        String id = order.get("id").asString();
         System.out.println("invoicing " + id);
         long total = order.get("quantity").asLong() * order.get("price").asLong();
         String invoice = JSON.writeValueAsString(Map.of("order", id, "total", total));

@@ -1,6 +1,4 @@
 // This program adds up payments, but it trusts every record, and its own memory. See TASK.md.
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -11,6 +9,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 public class Main {
   static final ObjectMapper JSON = new ObjectMapper();
@@ -22,7 +22,7 @@ public class Main {
     return properties;
   }
 
-  public static void main(String[] args) throws Exception {
+  void main() throws Exception {
     System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", "warn");
     var producerConfig = common();
     var producer = new KafkaProducer<>(producerConfig, new StringSerializer(), new StringSerializer());
@@ -40,8 +40,8 @@ public class Main {
       if (records.isEmpty()) continue;
       for (var record : records) {
         JsonNode payment = JSON.readTree(record.value());
-        System.out.println("booking " + payment.get("id").asText());
-        String account = payment.get("account").asText();
+        System.out.println("booking " + payment.get("id").asString());
+        String account = payment.get("account").asString();
         long balance = balances.merge(account, payment.get("amount").asLong(), Long::sum);
         String value = JSON.writeValueAsString(Map.of("account", account, "balance", balance));
         producer.send(new ProducerRecord<>("balances", account, value)).get();

@@ -1,6 +1,4 @@
 // This program publishes events, but not yet in order, and it can lose some. See TASK.md.
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
@@ -8,6 +6,8 @@ import java.util.Properties;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 public class Main {
   static final ObjectMapper JSON = new ObjectMapper();
@@ -19,7 +19,7 @@ public class Main {
     return properties;
   }
 
-  public static void main(String[] args) throws Exception {
+  void main() throws Exception {
     System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", "warn");
     var producerConfig = common();
     var producer = new KafkaProducer<>(producerConfig, new StringSerializer(), new StringSerializer());
@@ -27,7 +27,7 @@ public class Main {
     var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line; (line = input.readLine()) != null; ) {
       JsonNode event = JSON.readTree(line);
-      System.out.println("publishing " + event.get("id").asText());
+      System.out.println("publishing " + event.get("id").asString());
       producer.send(new ProducerRecord<>("events", line));
     }
   }

@@ -9,9 +9,8 @@ import assert from 'node:assert/strict'
 import { existsSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { KAFKA_VERSION } from '../../../base/kafka-version.ts'
 import type { CheckReport } from '../../../src/grader/report.ts'
-import { classPath } from '../apache-kafka/libs.ts'
+import { mavenLibs } from '../real-clients/maven.ts'
 import { pythonOf } from '../real-clients/matrix/clients/python.ts'
 import { CASES, type Language, REPEATED, type Verdict } from './cases.ts'
 import { checkVerdict, runCases, samsa } from './harness.ts'
@@ -67,6 +66,7 @@ function commandOf({ exercise, language, variant }: Case): string[] {
   if (language === 'javascript') return [process.execPath, ...program('main.js', 'solutions.mjs')]
   if (language === 'python')
     return [pythonOf('confluent-kafka'), ...program('main.py', 'solutions.py')]
-  const options = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', classPath(KAFKA_VERSION)]
+  const libs = mavenLibs('exercises', path.resolve('exercises/manifests/pom.xml'))
+  const options = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', path.join(libs, '*')]
   return ['java', ...options, ...program('Main.java', 'ExactlyOnce.java')]
 }

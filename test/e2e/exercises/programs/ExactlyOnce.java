@@ -1,6 +1,4 @@
 // The Java starter of the exercise exactly-once, solved: java ExactlyOnce.java EXERCISE VARIANT
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +9,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 public class ExactlyOnce {
   static final ObjectMapper JSON = new ObjectMapper();
@@ -42,7 +42,7 @@ public class ExactlyOnce {
       try {
         for (var record : records) {
           JsonNode order = JSON.readTree(record.value());
-          String id = order.get("id").asText();
+          String id = order.get("id").asString();
           long total = order.get("quantity").asLong() * order.get("price").asLong();
           String invoice = JSON.writeValueAsString(Map.of("order", id, "total", total));
           producer.send(new ProducerRecord<>("invoices", id, invoice));
