@@ -1,7 +1,7 @@
 // Checks Samsa's commands, mirror, REST proxy and streams library against old, ZooKeeper-based
 // releases of Apache Kafka. `--brokers=2.4.1,0.11.0.3` selects other releases. Releases before 1.0
-// need Java 8 on the PATH.
-import { writeFileSync } from 'node:fs'
+// need Java 8 in /usr/lib/jvm, and are skipped without it.
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { stablePort } from '../../support/port.ts'
 import { startProgram } from '../../support/program.ts'
@@ -27,7 +27,9 @@ export const oldBrokers: Check = {
 async function play(trial: Trial, version: string): Promise<void> {
   const isAtLeast = (other: string) => version.localeCompare(other, 'en', { numeric: true }) >= 0
   const scala = isAtLeast('2.8') ? '2.13' : isAtLeast('2.0') ? '2.12' : '2.11'
-  const server = await startOldBroker(trial, version, scala)
+  const java = isAtLeast('1.0') ? 'java' : findJava8()
+  if (java === undefined) return trial.figure('skipped', 'it needs Java 8 in /usr/lib/jvm')
+  const server = await startOldBroker(trial, version, scala, java)
   if (!isAtLeast('0.11')) {
     const failure = await samsa(['produce', 'input', '-b', server], 'a\n').catch(String)
     return trial.expect('the error names the oldest version', failure.includes('0.11'), failure)
@@ -36,16 +38,16 @@ async function play(trial: Trial, version: string): Promise<void> {
   trial.equal('produce and consume', await linesOf(server, 'input'), RECORDS)
   await restProxy(trial, server)
   await mirror(trial, server)
-  for (const [processingGuarantee, oldest] of [
-    ['at_least_once', '2.4'],
-    ['exactly_once_v2', '2.5'],
+  for (const [processingGuarantee, oldest, error] of [
+    ['at_least_once', '2.4', /ClientError: .*is (too old|older than).*/],
+    ['exactly_once_v2', '2.5', /StreamsError: .*are older than Apache Kafka 2\.5.*/],
   ] as const) {
     const to = processingGuarantee
     await samsa(['produce', to, '-k', ':', '-b', server], 'first:0')
     const options = { bootstrapServers: server, from: 'input', to, processingGuarantee }
     const counting = startCounting(trial, options)
     if (!isAtLeast(oldest)) {
-      const [line] = await counting.line(/ClientError: .*is (too old|older than).*/, PATIENCE_MS)
+      const [line] = await counting.line(error, PATIENCE_MS)
       trial.figure(`streams, ${to}, fails with`, line)
       continue
     }
@@ -97,8 +99,19 @@ async function mirror(trial: Trial, server: string): Promise<void> {
   await mirroring.kill()
 }
 
+function findJava8(): string | undefined {
+  return globSync('/usr/lib/jvm/*/release')
+    .filter((file) => readFileSync(file, 'utf8').includes('JAVA_VERSION="1.8'))
+    .map((file) => path.join(path.dirname(file), 'bin', 'java'))[0]
+}
+
 /** Resolves with the address of the broker. */
-async function startOldBroker(trial: Trial, version: string, scala: string): Promise<string> {
+async function startOldBroker(
+  trial: Trial,
+  version: string,
+  scala: string,
+  launcher: string,
+): Promise<string> {
   const home = trial.directory()
   const pom = path.join(home, 'pom.xml')
   const dependency = (group: string, name: string, release: string) =>
@@ -122,7 +135,7 @@ async function startOldBroker(trial: Trial, version: string, scala: string): Pro
   const java = (name: string, ...words: string[]) => {
     const flags = ['-Xmx512m', '-XX:TieredStopAtLevel=1', '-Dzookeeper.admin.enableServer=false']
     const all = [...flags, `-Dlog4j.configuration=file:${logging}`, '-cp', libs, ...words]
-    const program = startProgram('java', all, { logFile: path.join(home, `${name}.log`) })
+    const program = startProgram(launcher, all, { logFile: path.join(home, `${name}.log`) })
     trial.after(() => program.kill())
     return program
   }
