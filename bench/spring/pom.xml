@@ -11,6 +11,9 @@
   <groupId>dev.samsa</groupId>
   <artifactId>spring-bench</artifactId>
   <version>1</version>
+  <properties>
+    <java.version>25</java.version>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>dev.samsa</groupId>

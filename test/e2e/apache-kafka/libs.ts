@@ -66,7 +66,7 @@ const required = new Set<string>()
 export function requireTool(
   command: string,
   versionArgs: readonly string[],
-  of = 'Java 17 and Maven',
+  of = 'Java 25 and Maven',
 ): void {
   if (required.has(command)) return
   try {

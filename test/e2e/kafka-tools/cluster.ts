@@ -1,6 +1,6 @@
 // `npx tsx test/e2e/kafka-tools/cluster.ts` administers three Apache Kafka brokers and three Samsa brokers with
 // Apache Kafka's tools (cluster-steps.ts). It compares the output line by line, ignoring addresses,
-// generated IDs and times. Requires Java 17 and Maven.
+// generated IDs and times. Requires Java 25 and Maven.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { KAFKA_RELEASE } from '../../../base/kafka-version.ts'

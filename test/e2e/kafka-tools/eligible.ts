@@ -2,7 +2,7 @@
 // three Apache Kafka brokers and then on three Samsa brokers. The responses must match, and each
 // partition change that Apache Kafka writes must equal the one that Samsa's controller writes for
 // the same event. `--write` saves Apache Kafka's metadata records as the golden file for
-// `npm test`. Requires Java 17 and Maven.
+// `npm test`. Requires Java 25 and Maven.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'

@@ -1,7 +1,7 @@
 // `npx tsx test/e2e/kafka-tools/options.ts [PATTERN] [--every=N] [--checkout=DIR]` runs generated
 // command lines through Apache Kafka's tools and Samsa's, each on a Samsa broker in the same state,
 // and compares the exit codes and the brokers' states afterwards. PATTERN and --every select lines,
-// and --checkout tests the scripts of another checkout. Requires Java 17 and Maven.
+// and --checkout tests the scripts of another checkout. Requires Java 25 and Maven.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'

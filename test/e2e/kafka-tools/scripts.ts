@@ -3,7 +3,7 @@
 // on another, and compares the output line by line. WORDS selects the cases whose arguments contain
 // that text. LIST is clients, console, admin, features, security, groups, shares or streams, or
 // startup or dump-log to run that file. --first runs only the first N cases of a list. Requires
-// Java 17 and Maven.
+// Java 25 and Maven.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { ADMIN_CASES } from './admin-cases.ts'

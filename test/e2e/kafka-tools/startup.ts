@@ -1,7 +1,7 @@
 // `npx tsx test/e2e/kafka-tools/scripts.ts startup [samsa|apache]` tests tools that are called while their
 // broker is still starting, as in init containers. The scripts in bin/ run against
 // `kafka-server-start.sh -daemon`, and Apache Kafka's tools run against Apache Kafka, with the same
-// expectations. Apache Kafka requires Java 17 and Maven.
+// expectations. Apache Kafka requires Java 25 and Maven.
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

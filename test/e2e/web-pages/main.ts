@@ -1,5 +1,5 @@
 // Tests the console in headless Chromium, against Samsa and against Apache Kafka. Needs a
-// build, Chromium, Java 17 and Maven. Each TEXT selects the checks whose names contain it.
+// build, Chromium, Java 25 and Maven. Each TEXT selects the checks whose names contain it.
 //
 //   npx tsx test/e2e/web-pages/main.ts [samsa|apache] [TEXT...]
 import { mkdirSync } from 'node:fs'

@@ -9,6 +9,9 @@
   <groupId>samsa.test</groupId>
   <artifactId>payments</artifactId>
   <version>1</version>
+  <properties>
+    <java.version>25</java.version>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>samsa.test</groupId>
   <artifactId>kafka-connect</artifactId>
-  <version>4.3.1</version>
+  <version>4.4.0</version>
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>

@@ -12,6 +12,7 @@
   <artifactId>release-files</artifactId>
   <version>1</version>
   <properties>
+    <java.version>25</java.version>
     <classifier/>
   </properties>
   <dependencies>
