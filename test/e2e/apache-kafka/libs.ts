@@ -57,7 +57,14 @@ export function classPath(version: ApacheVersion): string {
 
 /** Returns the path of the archive that class-archive.ts builds for a version. */
 export function archiveOf(version: ApacheVersion): string {
-  return path.join(apacheLibs(version), 'classes.jsa')
+  return path.join(apacheLibs(version), 'classes-java-25.jsa')
+}
+
+/** Returns the JVM options that load a version's archive, if it has been built. */
+export function archiveOptions(version: ApacheVersion): string[] {
+  const archive = archiveOf(version)
+  // Without -Xlog:disable, the JVM would warn about an incompatible archive in the tools' output.
+  return existsSync(archive) ? [`-XX:SharedArchiveFile=${archive}`, '-Xlog:disable'] : []
 }
 
 const required = new Set<string>()

@@ -1,10 +1,10 @@
 // Configures, formats and starts one Apache Kafka node. The caller chooses its directory and
 // removes it afterwards (see apache.ts and test/e2e/real-clients/directories).
 import { execFile } from 'node:child_process'
-import { existsSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import { archiveOf, classPath, type ApacheVersion } from './libs.ts'
+import { archiveOptions, classPath, type ApacheVersion } from './libs.ts'
 import { startProgram, type Program } from '../../support/program.ts'
 
 const run = promisify(execFile)
@@ -87,9 +87,6 @@ export function serverProperties(place: NodePlace): string {
  * compiler, which also leaves more CPU for the code under test.
  */
 export function jvmOptions(version: ApacheVersion, heapMegabytes: number): string[] {
-  const archive = archiveOf(version)
-  // Without -Xlog:disable, the JVM would warn about an incompatible archive in the tools' output.
-  const shared = existsSync(archive) ? [`-XX:SharedArchiveFile=${archive}`, '-Xlog:disable'] : []
   return [
     '-cp',
     classPath(version),
@@ -98,7 +95,7 @@ export function jvmOptions(version: ApacheVersion, heapMegabytes: number): strin
     '-XX:+UseSerialGC',
     '-Xshare:auto',
     '-Djava.awt.headless=true',
-    ...shared,
+    ...archiveOptions(version),
   ]
 }
 

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { KAFKA_VERSION } from '../../../base/kafka-version.ts'
 import { Subprocess } from '../../support/subprocess.ts'
-import { apacheLibs, archiveOf, classPath, TOOLS_VERSION } from '../apache-kafka/libs.ts'
+import { apacheLibs, archiveOptions, classPath, TOOLS_VERSION } from '../apache-kafka/libs.ts'
 import { Toolbox } from '../real-clients/toolbox.ts'
 import { CLASSES, type Tool } from './classes.ts'
 import type { Side } from './sides.ts'
@@ -16,6 +16,12 @@ export interface Printed {
 /** The output of these tools depends on their jars, so they run with the newest release's jars. */
 const NEWEST: readonly Tool[] = ['kafka-features', 'kafka-storage']
 
+/** Java otherwise warns about the native code and sun.misc.Unsafe in the compression libraries. */
+const NO_JVM_WARNINGS = [
+  '--enable-native-access=ALL-UNNAMED',
+  '--sun-misc-unsafe-memory-access=allow',
+]
+
 /** Runs a side's tool in a new process. `logLevel` applies only to Apache Kafka's tools. */
 export function runTool(
   side: Side,
@@ -24,14 +30,13 @@ export function runTool(
   { input = '', logLevel = 'OFF' } = {},
 ): Promise<Printed> {
   if (side === 'Samsa') return printedBy([path.join('bin', `${tool}.sh`), ...words], input)
-  const java = ['java', '-XX:TieredStopAtLevel=1', `-Dlog4j2.level=${logLevel}`]
+  const java = ['java', '-XX:TieredStopAtLevel=1', ...NO_JVM_WARNINGS, `-Dlog4j2.level=${logLevel}`]
   return printedBy([...java, ...classOptions(tool), CLASSES[tool], ...words], input)
 }
 
 function classOptions(tool: Tool): string[] {
   if (!NEWEST.includes(tool)) {
-    const archive = `-XX:SharedArchiveFile=${archiveOf(TOOLS_VERSION)}`
-    return [archive, '-Xshare:auto', '-cp', classPath(TOOLS_VERSION)]
+    return [...archiveOptions(TOOLS_VERSION), '-cp', classPath(TOOLS_VERSION)]
   }
   const older = ['tools', 'clients'].map((name) => `kafka-${name}-${TOOLS_VERSION}.jar`)
   const jars = older.map((name) => path.join(apacheLibs(TOOLS_VERSION), name))
