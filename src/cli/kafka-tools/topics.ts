@@ -311,7 +311,8 @@ async function describe(client: Client, options: ToolOptions, print: Print): Pro
   if (!isOverview && options.has('topics-with-overrides')) {
     options.warn(`--topics-with-overrides hides all partitions, so --${filters[0]} shows nothing.`)
   }
-  for (const topic of inHashMapOrder(found, ({ name }) => stringHash(name!))) {
+  // The admin client sizes its map for the number of topics, so the capacity starts at 1.
+  for (const topic of inHashMapOrder(found, ({ name }) => stringHash(name!), 1)) {
     const all = settings.get(topic.name!) ?? []
     const minIsr = Number(all.find(({ name }) => name === 'min.insync.replicas')?.value)
     if (Number.isNaN(minIsr) && filters.some((name) => name.includes('min-isr'))) {

@@ -30,6 +30,15 @@ test('creates, lists, describes and deletes topics with Apache Kafka’s output'
   await bench.stop()
 })
 
+test('describes topics in the order of Apache Kafka’s tool on Java 25', async () => {
+  const bench = await BrokerHarness.start()
+  for (const name of ['orders', 'single', 'a.b_c'])
+    await run(bench, `topics --create --topic ${name}`)
+  const described = await run(bench, 'topics --describe')
+  expect(described.match(/(?<=^Topic: )\S+/gm)).toEqual(['a.b_c', 'single', 'orders'])
+  await bench.stop()
+})
+
 test('a group resumes from its committed offsets, which can be described and reset', async () => {
   const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
   const keys = '--reader-property parse.key=true --reader-property key.separator=:'
