@@ -6,6 +6,7 @@ import { homedir, tmpdir } from 'node:os'
 import path from 'node:path'
 import type { RunReport } from '../../../src/cli/run/report-file.ts'
 import { fetched } from '../real-clients/fetched.ts'
+import { pythonTag } from '../real-clients/matrix/clients/python.ts'
 import { npmPackages } from '../real-clients/npm.ts'
 import { runProgram } from '../../support/program.ts'
 import { Subprocess } from '../../support/subprocess.ts'
@@ -89,7 +90,7 @@ export function nodeSuite(words: readonly string[], source = path.join(here, 'no
 
 export function pythonSuite(source = path.join(here, 'python')): Suite {
   const requirements = path.join(here, 'python/requirements.txt')
-  const cache = fetched('testcontainers-python', [requirements], (fresh) => {
+  const cache = fetched(`testcontainers-${pythonTag()}`, [requirements], (fresh) => {
     runProgram('python3', ['-m', 'pip', 'install', '--target', fresh, '-r', requirements])
   })
   return {

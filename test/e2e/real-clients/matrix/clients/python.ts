@@ -64,27 +64,37 @@ function inEnvironment(
 
 /** Returns the path of a Python interpreter that has the named library installed. */
 export function pythonOf(name: string): string {
-  return pythonWith(`matrix-python-${name}`, `${PROGRAMS}/pins/${name}.txt`)
+  // kafka-python 2.0.2 fails to import on Python 3.12 and newer.
+  const base = name === 'kafka-python-2' ? PYTHON : undefined
+  return pythonWith(`matrix-python-${name}`, `${PROGRAMS}/pins/${name}.txt`, base)
 }
 
 /**
  * Returns the path of a Python interpreter with the libraries in the requirements file `pins`.
  * `name` is the name of its environment in the cache.
  */
-export function pythonWith(name: string, pins: string): string {
-  return path.join(environment(name, pins), 'bin', 'python')
+export function pythonWith(name: string, pins: string, base = 'python3'): string {
+  return path.join(environment(name, pins, base), 'bin', 'python')
 }
 
-function environment(name: string, pins: string): string {
-  return fetched(name, [pins], (fresh) => {
+const cacheTags: Record<string, string> = {}
+
+/** Returns a name such as `cpython-315`. Installed libraries work only with that version. */
+export function pythonTag(python = 'python3'): string {
+  const script = 'import sys; print(sys.implementation.cache_tag)'
+  return (cacheTags[python] ??= runProgram(python, ['-c', script]).trim())
+}
+
+function environment(name: string, pins: string, base: string): string {
+  return fetched(`${name}-${pythonTag(base)}`, [pins], (fresh) => {
     try {
-      runProgram(PYTHON, ['-m', 'venv', fresh])
+      runProgram(base, ['-m', 'venv', fresh])
     } catch (error) {
       if (!String(error).includes('ensurepip')) throw error
       const advice = "Debian's python3-venv is missing: run scripts/install-packages.sh"
       throw missingPrerequisite(advice, { cause: error })
     }
-    // Install wheels only, so that nothing is compiled. The pins list every dependency.
+    // Install wheels only, unless the pins make an exception. The pins list every dependency.
     const options = ['--quiet', '--disable-pip-version-check', '--no-deps', '--only-binary=:all:']
     const pip = ['-m', 'pip', 'install', ...options, '-r', path.resolve(pins)]
     runProgram(path.join(fresh, 'bin', 'python'), pip)
