@@ -14,7 +14,7 @@ import { lastValueFrom } from 'rxjs'
 const kafka: KafkaOptions = {
   transport: Transport.KAFKA,
   options: {
-    client: { brokers: [process.env.BROKER] },
+    client: { brokers: [process.env.BROKER!] },
     consumer: { groupId: 'mail', sessionTimeout: Number(process.env.SESSION_TIMEOUT_MS ?? 30_000) },
     subscribe: { fromBeginning: true },
   },
