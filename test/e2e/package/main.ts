@@ -212,7 +212,13 @@ async function checkNotices(): Promise<void> {
     'kafkajs',
     'mqtt',
   ]) {
-    const licence = { yaml: 'ISC', diff: 'BSD-3-Clause' }[name] ?? 'MIT'
+    const licence =
+      {
+        yaml: 'ISC',
+        which: 'ISC',
+        diff: 'BSD-3-Clause',
+        '@platformatic/dynamic-buffer': 'Apache-2.0',
+      }[name] ?? 'MIT'
     assert.match(notices, new RegExp(`^${name} \\d.*\\(${licence}\\)$`, 'm'))
   }
   const site = path.join(scratch, 'site')
