@@ -25,6 +25,7 @@ jobs:
         with:
           node-version: 26
           cache: npm
+      - uses: ./.github/actions/toolchains
       - run: .ci/run
       - uses: actions/upload-artifact@v7
         if: failure()

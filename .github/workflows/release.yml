@@ -26,10 +26,7 @@ jobs:
         with:
           node-version: 26 # the platform files carry this version
           check-latest: true
-      - uses: actions/setup-java@v6
-        with:
-          distribution: temurin
-          java-version: 25
+      - uses: ./.github/actions/toolchains
       - run: npm ci
       - name: Check the tag
         run: |
