@@ -1,5 +1,5 @@
 module shop
 
-go 1.24
+go 1.27
 
-require github.com/twmb/franz-go v1.22.2
+require github.com/twmb/franz-go v1.22.6
