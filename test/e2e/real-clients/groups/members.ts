@@ -28,7 +28,7 @@ const COMMANDS: { readonly [Name in Library]: () => readonly string[] } = {
     const source = path.join(HERE, 'go', 'main.go')
     const files = [path.join(GO, 'go.mod'), path.join(GO, 'go.sum'), source]
     const built = fetched('group-member-franz', files, (fresh) => {
-      requireTool('go', ['version'], 'Go 1.26 or newer')
+      requireTool('go', ['version'], 'Go 1.27 or newer')
       const build = ['go', 'build', '-C', GO, '-o', path.join(fresh, 'member'), source]
       runProgram('nice', build, { timeoutMs: 900_000 })
     })

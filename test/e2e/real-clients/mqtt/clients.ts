@@ -130,7 +130,7 @@ function go(): string[] {
   const module = path.join(PROGRAMS, 'go')
   const files = ['go.mod', 'go.sum', 'main.go'].map((name) => path.join(module, name))
   const built = fetched('mqtt-go', files, (fresh) => {
-    requireTool('go', ['version'], 'Go 1.26 or newer')
+    requireTool('go', ['version'], 'Go 1.27 or newer')
     runProgram('go', ['build', '-C', module, '-o', path.join(fresh, 'sleeper')], {
       timeoutMs: 900_000,
     })

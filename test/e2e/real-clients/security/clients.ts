@@ -88,7 +88,7 @@ function go(command: string): Run {
   )
   const files = [`${module}/go.mod`, `${module}/go.sum`, ...sources]
   const built = fetched(`security-${command}`, files, (fresh) => {
-    requireTool('go', ['version'], 'Go 1.26 or newer')
+    requireTool('go', ['version'], 'Go 1.27 or newer')
     const build = ['go', 'build', '-C', module, '-o', path.join(fresh, command)]
     runProgram('nice', [...build, `./${command}`], { timeoutMs: 900_000 })
   })

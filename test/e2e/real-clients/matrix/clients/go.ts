@@ -22,8 +22,8 @@ export const go: readonly ClientProgram[] = [
     remark:
       'Cannot share a consumer group with librdkafka clients, even on Apache Kafka (kafka-go issues 1128 and 1196)',
   },
-  program('franz-go', 'franz-go 1.22.2', 'franz'),
-  program('sarama', 'sarama 1.61.1', 'sarama'),
+  program('franz-go', 'franz-go 1.22.6', 'franz'),
+  program('sarama', 'sarama 1.63.0', 'sarama'),
 ]
 
 function program(name: string, title: string, command: string): ClientProgram {
@@ -40,7 +40,7 @@ function program(name: string, title: string, command: string): ClientProgram {
 /** Builds a command of the module, unless it is in the cache, and returns its path. */
 export function goProgram(command: string): string {
   const built = fetched(`go-${command}`, [...SHARED, ...filesOf(command)], (fresh) => {
-    requireTool('go', ['version'], 'Go 1.26 or newer')
+    requireTool('go', ['version'], 'Go 1.27 or newer')
     const build = ['go', 'build', '-C', MODULE, '-o', path.join(fresh, command)]
     runProgram('nice', [...build, `./${command}`], { timeoutMs: 900_000 })
   })

@@ -16,7 +16,7 @@ const PROGRAM = 'matrix-rdkafka'
 export const rust: readonly ClientProgram[] = [
   {
     name: 'rdkafka',
-    title: 'Rust rdkafka 0.39.0',
+    title: 'Rust rdkafka 0.40.0',
     language: 'Rust',
     files: FILES,
     prepare: () => [path.join(fetched(PROGRAM, FILES, build), PROGRAM)],
@@ -25,7 +25,7 @@ export const rust: readonly ClientProgram[] = [
 
 /** Builds the program in `fresh`, then deletes the build files, which take more than 100 MB. */
 function build(fresh: string): void {
-  requireTool('cargo', ['--version'], 'Rust 1.85 or newer')
+  requireTool('cargo', ['--version'], 'Rust 1.100 or newer')
   requireTool('make', ['--version'], 'scripts/install-packages.sh')
   process.stderr.write('compiling librdkafka and the program around it, a few minutes ...\n')
   const crate = path.join(fresh, 'crate')

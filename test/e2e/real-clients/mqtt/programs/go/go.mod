@@ -1,6 +1,6 @@
 module sleeper
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/eclipse/paho.golang v0.24.0
