@@ -1,8 +1,15 @@
 // Makes VitePress read Markdown as GitHub does, and points repository links at the site's pages.
-import { unescapeAll } from 'markdown-it/lib/common/utils.mjs'
-import htmlBlock from 'markdown-it/lib/rules_block/html_block.mjs'
+import MarkdownIt from 'markdown-it'
 import { replaceLinks, resolveLink } from './links.mjs'
 import { contentMarker } from './rendered.mjs'
+
+/** markdown-it exports no single rule, so this parser has only the one that VitePress replaces. */
+const plain = new MarkdownIt()
+plain.block.ruler.enableOnly('html_block')
+/** @typedef {Parameters<import('vitepress').MarkdownRenderer['block']['ruler']['at']>[1]} BlockRule */
+const htmlBlock = /** @type {BlockRule} */ (
+  /** @type {unknown} */ (plain.block.ruler.getRules('')[0])
+)
 
 /** Anything else in angle brackets, such as the `<T>` of a type, is shown as text. */
 const TAGS = `a b blockquote br code dd del details div dl dt em h[1-6] hr i img ins kbd li ol p
@@ -63,6 +70,6 @@ export function githubMarkdown(md, { base, routes, origins }) {
 export function headingText(tokens) {
   return tokens
     .filter(({ type }) => type === 'text' || type === 'code_inline')
-    .map(({ type, content }) => (type === 'text' ? unescapeAll(content) : content))
+    .map(({ type, content }) => (type === 'text' ? plain.utils.unescapeAll(content) : content))
     .join('')
 }
