@@ -8,7 +8,7 @@
   <version>1</version>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
   </properties>
@@ -52,11 +52,11 @@
     <plugins>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <testIncludes>
             <include>common/*.java</include>
@@ -66,13 +66,13 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.6</version>
+        <version>3.7.0</version>
         <!-- Naming the provider makes Maven download it without running a test. -->
         <dependencies>
           <dependency>
             <groupId>org.apache.maven.surefire</groupId>
             <artifactId>surefire-junit-platform</artifactId>
-            <version>3.5.6</version>
+            <version>3.7.0</version>
           </dependency>
         </dependencies>
       </plugin>
@@ -86,8 +86,21 @@
         <suite>v1</suite>
         <testcontainers.version>1.19.8</testcontainers.version>
         <boot.version>3.3.13</boot.version>
+        <!-- This Spring Boot supports Java 17 to 23. -->
+        <maven.compiler.release>21</maven.compiler.release>
       </properties>
       <dependencies>
+        <!-- This Spring Boot's client 3.7 cannot use SASL on Java 25. -->
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-clients</artifactId>
+          <version>3.9.2</version>
+        </dependency>
+        <!-- Testcontainers 1 brings JUnit 4, for which Surefire would download this during the offline run. -->
+        <dependency>
+          <groupId>org.junit.vintage</groupId>
+          <artifactId>junit-vintage-engine</artifactId>
+        </dependency>
         <dependency>
           <groupId>org.testcontainers</groupId>
           <artifactId>kafka</artifactId>
