@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
+import { runProgram } from '../../test/support/program.ts'
 import { mediansInTurns, report, startCommandBroker, timeProgram } from '../method/commands.ts'
 
 const { values: options } = parseArgs({
@@ -23,6 +24,8 @@ const TIE = 1.1
 const KCAT_QUEUE = [`queued.min.messages=${RECORDS}`, 'queued.max.messages.kbytes=1000000']
 
 const { home, servers, samsa, stop } = await startCommandBroker(options.checkout)
+// On two cores, kcat's threads contend for its queue, which triples its CPU time for consuming.
+runProgram('taskset', ['--cpu-list', '--pid', '0', `${process.pid}`])
 const kcat = (words: readonly string[]) => timeProgram('kcat', ['-b', servers, ...words])
 const readWithKcat = (topic: string, ...words: string[]) =>
   kcat(['-C', '-t', topic, '-e', '-q', ...KCAT_QUEUE.flatMap((one) => ['-X', one]), ...words])
