@@ -24,8 +24,11 @@ test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i',
 
   /** Maps each owed message to its Kafka topic, or to null once the message is optional. */
   const sessions: { id: string; filter: string; owed: Map<string, string | null> }[] = []
-  const subscribersOf = (level) =>
-    sessions.filter(({ filter }) => ['#', `${level}/+`].includes(filter))
+  /** A device's record has its MQTT topic as the key, which `+` does not match. */
+  const subscribersOf = (level, record = '') =>
+    sessions.filter(
+      ({ filter }) => filter === '#' || (filter === `${level}/+` && !record.includes('/')),
+    )
   async function join(filter) {
     const session = { id: `s${sessions.length}`, filter, owed: new Map() }
     // The feed must have passed the earlier records, or they would still be news.
@@ -49,8 +52,8 @@ test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i',
   const known = new Map<string, { level: string; topic: string; waiting: (() => void)[] }>()
   let running = new Set<string>()
   const hasRun = new Set<string>()
-  /** The values of each Kafka topic's records. */
-  const values = new Map<string, string[]>()
+  /** Each Kafka topic's records, as `KEY VALUE`. */
+  const records = new Map<string, string[]>()
   function applyRoutes() {
     const before = running
     running = new Set(history.active('out').map(({ level, topic }) => `${level} ${topic}`))
@@ -63,8 +66,8 @@ test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i',
     for (const { level, topic, retain } of history.active('out')) {
       const name = `${level} ${topic}`
       const isFromBeginning = retain && !hasRun.has(name) && !gone.includes(topic)
-      for (const value of isFromBeginning ? (values.get(topic) ?? []) : []) {
-        for (const { owed } of subscribersOf(level)) owed.set(`${level}/d ${value}`, topic)
+      for (const record of isFromBeginning ? (records.get(topic) ?? []) : []) {
+        for (const { owed } of subscribersOf(level, record)) owed.set(`${level}/${record}`, topic)
       }
       hasRun.add(name)
       for (const owe of known.get(name)?.waiting ?? []) owe()
@@ -74,12 +77,15 @@ test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i',
   async function produce(topic) {
     const value = `v${steps.push(`produce to ${topic}`)}`
     await world.write(topic, [`d ${value}`])
-    values.set(topic, [...(values.get(topic) ?? []), value])
+    noteRecord(topic, `d ${value}`)
+  }
+  function noteRecord(topic, record) {
+    records.set(topic, [...(records.get(topic) ?? []), record])
     for (const [name, route] of known) {
       if (route.topic !== topic) continue
-      const subscribers = subscribersOf(route.level)
+      const subscribers = subscribersOf(route.level, record)
       const owe = () =>
-        subscribers.forEach(({ owed }) => owed.set(`${route.level}/d ${value}`, topic))
+        subscribers.forEach(({ owed }) => owed.set(`${route.level}/${record}`, topic))
       if (running.has(name)) owe()
       else route.waiting.push(owe)
     }
@@ -92,11 +98,13 @@ test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i',
     await sender.packet('puback')
     sender.link.destroy(null)
     for (const { owed } of subscribersOf(level)) owed.set(`${level}/d ${value}`, '')
+    const route = history.active('in').find((one) => [level, '+'].includes(one.level))
+    if (route) noteRecord(route.topic, `${level}/d ${value}`)
   }
   async function lose(topic) {
     await passing(bench, deleteTopics(client, [topic]))
     await passing(bench, createTopics(client, specsOf([topic])))
-    values.delete(topic)
+    records.delete(topic)
     for (const name of hasRun)
       if (name.endsWith(` ${topic}`) && !running.has(name)) hasRun.delete(name)
     for (const [name, route] of known)
@@ -133,12 +141,13 @@ test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i',
     applyRoutes()
     await pass(250)
     for (const { level, topic, retain } of history.active('out')) {
-      if (!retain || !values.has(topic) || history.isRenamed) continue
+      const last = records.get(topic)?.findLast((record) => record.startsWith('d '))
+      if (!retain || last === undefined || history.isRenamed) continue
       const reader = await device().connect('reader')
       await reader.subscribe(`${level}/d`)
       await pass(20)
       reader.link.destroy(null)
-      const expected = `${level}/d ${values.get(topic)!.at(-1)}`
+      const expected = `${level}/${last}`
       check(reader.messages.join() === expected, `${reader.messages} is retained, not ${expected}`)
     }
   }
