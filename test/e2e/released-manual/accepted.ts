@@ -35,6 +35,9 @@ export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
     'names: samsa export --max VALUE has the default "all records" instead of "1000"',
     'names: samsa export --schema-registry VALUE has the default "the registry of the project\'s broker" instead of "none"',
   ],
+  'Pull `node:26-alpine` for the relay.': [
+    'names: samsa run --relay-image VALUE has the default "node:26-alpine" instead of "node:22-alpine"',
+  ],
   'Read camelCase names from the REST proxy.': [
     'names: samsa start --rest-protobuf-json VALUE has the default "standard" instead of "declared"',
   ],
