@@ -16,15 +16,21 @@ const versionAfter = (name: string): RegExp => new RegExp(`(?<=${name} )\\d+\\.\
 
 /** The pattern that finds the copies in each file. Some files also name older versions. */
 const COPIES: Readonly<Record<string, RegExp>> = {
-  'bench/README.md': versionAfter('Apache Kafka'),
-  'examples/five-apis/README.md': versionAfter('Kafka Streams'),
+  'bench/README.md': versionAfter('(?:Apache Kafka|Kafka Streams)'),
+  'bench/libraries/workers/kafka-streams/pom.xml': IN_POM,
+  'docs/guides/java.md': IN_POM,
+  'docs/guides/spark-flink-connect.md': /(?<=connect-file-)\d+\.\d+\.\d+/g,
+  'examples/five-apis/README.md': versionAfter('(?:Apache Kafka|Kafka Streams)'),
   'examples/five-apis/java/pom.xml': IN_POM,
-  'examples/five-apis/run.sh': versionAfter('Kafka Streams'),
+  'examples/five-apis/run.sh': versionAfter('Kafka (?:Streams|Connect)'),
+  'examples/five-apis/worker/pom.xml': IN_POM,
+  'examples/testing/junit/pom.xml': IN_POM,
   'examples/wordcount-java/README.md': versionAfter('Kafka Streams'),
   'examples/wordcount-java/pom.xml': IN_POM,
   'examples/wordcount-java/run.sh': versionAfter('Kafka Streams'),
   'exercises/manifests/pom.xml': IN_POM,
   'test/e2e/frameworks/streams/pom.xml': IN_POM,
+  'test/e2e/guides/integrations/pom.xml': IN_POM,
   'test/e2e/streams-operators/pom.xml': IN_POM,
   // This file has a literal, so that its fingerprint in apache.json changes with the version.
   [`${MATRIX}/applications/word-count.ts`]: versionAfter('Kafka Streams'),
