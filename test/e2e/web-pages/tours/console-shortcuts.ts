@@ -7,7 +7,8 @@ import { shows } from './audit.ts'
 export async function pressShortcuts(visitor: Visitor): Promise<void> {
   const { page } = visitor
   const { keyboard } = page
-  const dialog = page.getByRole('dialog')
+  // A dialog loses its role when it closes, but blocks the shortcuts until its element is removed.
+  const dialog = page.locator('dialog')
   const panel = page.locator('.panel')
   const close = async () => {
     await keyboard.press('Escape')
@@ -39,6 +40,7 @@ export async function pressShortcuts(visitor: Visitor): Promise<void> {
       await dialog.getByRole('combobox').fill('keys')
       await dialog.getByRole('option', { name: 'keys topic', selected: true }).waitFor()
       await keyboard.press('Enter')
+      await dialog.waitFor({ state: 'detached' })
       await panel.waitFor({ state: 'detached' })
     },
     async Esc() {
