@@ -14,7 +14,7 @@ import type { Step } from './smoke.ts'
 
 export const NPM_VERSIONS = ['npm-11', 'npm-12']
 
-const GUIDE = path.join(root, 'docs/guides/getting-started.md')
+const GUIDE = 'docs/guides/getting-started.md'
 const REPOSITORY = 'https://HOST/OWNER/samsa.git'
 const USE_COMMAND = "samsa run -- sh -c 'echo hello | samsa produce greetings'"
 const USE_FIXTURE = `node -e "require('samsa/testing').startKafka().then((kafka) => kafka.stop())"`
