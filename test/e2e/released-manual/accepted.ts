@@ -30,9 +30,11 @@ export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
     'names: samsa ready -b VALUE has the default "the address configured by the properties file and the environment, or the project\'s background broker" instead of "the address configured by the properties file and the environment"',
     'names: samsa ready --bootstrap-server VALUE has the default "the address configured by the properties file and the environment, or the project\'s background broker" instead of "the address configured by the properties file and the environment"',
   ],
-  'Pass `--max` or `--raw` to `samsa export`.': [
+  'Pass `--max 1000` to export a sample.': [
     'names: samsa export -n VALUE has the default "all records" instead of "1000"',
     'names: samsa export --max VALUE has the default "all records" instead of "1000"',
+  ],
+  'Pass `--schema-registry URL` to export records with schema IDs.': [
     'names: samsa export --schema-registry VALUE has the default "the registry of the project\'s broker" instead of "none"',
   ],
   'Pull `node:26-alpine` for the relay.': [
