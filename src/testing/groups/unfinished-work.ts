@@ -20,14 +20,21 @@ export function receivedByGroups(journal: Journal, since: number): Map<string, R
   return new Map(Array.from(byGroup, ([group, deliveries]) => [group, endsOf(deliveries)]))
 }
 
-/** Returns the first write of the test since this time that no client has received. */
+/**
+ * Returns the first write of the test since this time that no client has received. If groups have
+ * received records, the application has started, and only their topics count.
+ */
 export function firstUnread(journal: Journal, since: number): Write | undefined {
   const deliveries = journal.deliveries.filter(({ at }) => at >= since)
   const received = endsOf(deliveries)
   // Once a client has received records, a write may be its output, which needs no reader.
   const outputsFrom = deliveries[0]?.at ?? Infinity
-  const isInput = ({ at, clientId }: Write): boolean =>
-    at >= since && (clientId === FIXTURE_CLIENT_ID || at < outputsFrom)
+  const ofGroups = deliveries.filter(({ reader }) => groupsOf(reader).length > 0)
+  const groupTopics = new Set(ofGroups.map(({ reader }) => reader.partition.topic))
+  const isInput = ({ at, clientId, topic }: Write): boolean =>
+    at >= since &&
+    (clientId === FIXTURE_CLIENT_ID || at < outputsFrom) &&
+    (groupTopics.size === 0 || groupTopics.has(topic))
   const isRead = (write: Write): boolean =>
     journal.mqttTopics.has(write.topic) ||
     (received.get(formatTopicPartition(write)) ?? 0) >= write.offset + write.count

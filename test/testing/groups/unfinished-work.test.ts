@@ -68,6 +68,17 @@ test('does not wait for a reader that has committed and closed, or for its outpu
   await kafka.waitForNoLag(PATIENT)
 })
 
+test('after a job has finished, waits only for new records of its own topics', async () => {
+  const app = await application()
+  const { kafka } = app
+  await kafka.produce('invoices', 'for nobody')
+  await kafka.produce('orders', 'a')
+  await readOne(app, 'job')
+  await kafka.waitForNoLag(PATIENT)
+  await kafka.produce('orders', 'b')
+  await expect(kafka.waitForNoLag(BRIEFLY)).rejects.toThrow('no client has read orders-0@1')
+})
+
 test('without any group, waits until a client has read the records of the test', async () => {
   const { kafka, warnings } = await application()
   await kafka.waitForNoLag(PATIENT)
