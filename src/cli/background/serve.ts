@@ -4,7 +4,7 @@ import type { Alarm } from '../../../base/clock.ts'
 import { EXIT_FAILURE, usageFailure } from '../../../base/start-failure.ts'
 import { LAST_ADDRESS } from '../../../storage/directory/background-files.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { writeFile } from '../../../storage/fs/whole-file.ts'
+import { removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { withPrivateFiles } from '../shared/private-files.ts'
 import type { BrokerDetails, CommandContext } from '../shared/context.ts'
 import { serveRequests } from '../process/control-channel.ts'
@@ -83,6 +83,9 @@ export async function serveInBackground(
         return reason
       },
     })
+    // Nothing is left of this broker, so commands have no reason to insist on it.
+    if (inMemory && exitCode === 0 && server.isReachable())
+      removeFile(context.fs, join(directory, LAST_ADDRESS))
     return exitCode
   } finally {
     nextCheck?.cancel()

@@ -118,6 +118,20 @@ test("commands in a subfolder use the project's broker", async () => {
   expect([code, error]).toEqual([1, expect.stringMatching(`is stopped.*\\s+localhost:${port}`)])
 })
 
+test('a broker in memory leaves its address only if it is killed', async () => {
+  const folder = newFolder()
+  const stopped = await started(folder, ['--memory'])
+  expect((await samsa(folder, ['stop'])).code).toBe(0)
+  expect(fs.readdirSync(stopped.data)).not.toContain('.samsa-address')
+  await stopped.hasExited()
+
+  const { pid, port, hasExited } = await started(folder, ['--memory'])
+  process.kill(pid, 'SIGKILL')
+  await hasExited()
+  const { code, error } = await samsa(folder, ['topics'])
+  expect([code, error]).toEqual([1, expect.stringMatching(`is stopped.*\\s+localhost:${port}`)])
+})
+
 test("seed uses the registry of the project's broker, and names it in its advice", async () => {
   const folder = newFolder()
   await started(folder, ['--schema-registry-port', '0'])
