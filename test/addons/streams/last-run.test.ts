@@ -154,7 +154,9 @@ describe('a change that would give a wrong total', () => {
       expect(await stage.snapshot()).toEqual(before)
       expect(stage.failures).toMatchObject([{ code: 'CHANGED' }, { code: 'CHANGED' }])
       const printed = stage.messages.splice(0)
-      expect(printed).toEqual(matching(message, /To keep the state.*To start again.*reset\(\)/s))
+      expect(printed).toEqual(
+        matching(message, /To (keep the state|continue), .*To start again.*reset\(\)/s),
+      )
       return { ...stage, accepted: acceptanceIn(printed[0]!) }
     }
 

@@ -48,7 +48,8 @@ function describe(id: string, changes: readonly Change[], accepted: readonly str
   )
   const items = open.map(({ problem, remedy, acceptance }) => {
     const ways = [remedy, acceptance && `accept that ${acceptance.effect}`].filter(Boolean)
-    return `- ${problem}. To keep the state, ${ways.join(', or ')}.`
+    const goal = remedy === undefined ? 'continue' : 'keep the state'
+    return `- ${problem}. To ${goal}, ${ways.join(', or ')}.`
   })
   const names = new Set(changes.flatMap(({ acceptance }) => acceptance?.name ?? []))
   const list = Array.from(names, (name) => `'${name}'`).join(', ')
