@@ -20,7 +20,7 @@ export const CONNECTION_OPTIONS = {
     value: 'HOST:PORT',
     doc:
       'Connect to this broker. Separate several addresses with commas (default: the broker of ' +
-      "'samsa run', the project's background broker, or localhost:9092)",
+      "'samsa run', the project's background broker or cluster, or localhost:9092)",
   },
   'command-config': {
     type: 'string',

@@ -85,8 +85,8 @@ export const samsaKeys = {
   }),
   'samsa.token': password({
     doc:
-      'Password for the control port and the console (default: none, except in a container, ' +
-      'where one is generated and printed at each start).',
+      'Password for the control port and the console (default: none, except in a container ' +
+      'or a console that holds credentials, for which each start generates and prints one).',
   }),
   'samsa.jaas.file': string(null, {
     doc:

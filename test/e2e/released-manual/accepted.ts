@@ -17,7 +17,7 @@ export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
       .flatMap((command) =>
         ['-b', '--bootstrap-server'].map(
           (option) =>
-            `names: samsa ${command} ${option} VALUE has the default "the broker of samsa run, the project's background broker, or localhost:9092" instead of "localhost:9092"`,
+            `names: samsa ${command} ${option} VALUE has the default "the broker of samsa run, the project's background broker or cluster, or localhost:9092" instead of "localhost:9092"`,
         ),
       ),
     'names: samsa seed --schema-registry VALUE has the default "the registry of the project\'s broker" instead of "none"',
