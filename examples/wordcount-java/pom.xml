@@ -1,4 +1,4 @@
-<!-- Kafka Streams, its example programs and a logger. Version 4.3.1 of the examples is the newest that resolves. -->
+<!-- Kafka Streams, its example programs and a logger. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>samsa.examples</groupId>
@@ -18,7 +18,7 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams-examples</artifactId>
-      <version>4.3.1</version>
+      <version>4.4.0</version>
     </dependency>
     <!-- Overrides Kafka's slf4j-api 1.7, which cannot load a logger of version 2. -->
     <dependency>

@@ -14,7 +14,7 @@ const KCAT = 'test/e2e/real-clients/matrix/programs/kcat/kcat.py'
 export const python: readonly ClientProgram[] = [
   {
     name: 'confluent-kafka',
-    title: 'confluent-kafka 2.16.2 (librdkafka 2.16.0)',
+    title: 'confluent-kafka 2.17.0 (librdkafka 2.17.0)',
     language: 'Python',
     ...inEnvironment('confluent-kafka', ['librdkafka.py']),
   },

@@ -1,5 +1,4 @@
-<!-- Kafka Streams, its examples and a logging backend. 4.3.1 is the newest version of the examples
-     that Maven can resolve. -->
+<!-- Kafka Streams, its examples and a logging backend. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>samsa.test</groupId>
@@ -19,7 +18,7 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams-examples</artifactId>
-      <version>4.3.1</version>
+      <version>4.4.0</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
