@@ -22,15 +22,19 @@ export function receivedByGroups(journal: Journal, since: number): Map<string, R
 
 /**
  * Returns the first write of the test since this time that no client has received. If groups have
- * received records, the application has started, and only their topics count.
+ * received records, the application has started, and only their subscribed topics count.
  */
-export function firstUnread(journal: Journal, since: number): Write | undefined {
+export function firstUnread(
+  journal: Journal,
+  since: number,
+  topicsOf: (group: string) => ReadonlySet<string>,
+): Write | undefined {
   const deliveries = journal.deliveries.filter(({ at }) => at >= since)
   const received = endsOf(deliveries)
   // Once a client has received records, a write may be its output, which needs no reader.
   const outputsFrom = deliveries[0]?.at ?? Infinity
-  const ofGroups = deliveries.filter(({ reader }) => groupsOf(reader).length > 0)
-  const groupTopics = new Set(ofGroups.map(({ reader }) => reader.partition.topic))
+  const groups = new Set(deliveries.flatMap(({ reader }) => groupsOf(reader)))
+  const groupTopics = new Set([...groups].flatMap((group) => [...topicsOf(group)]))
   const isInput = ({ at, clientId, topic }: Write): boolean =>
     at >= since &&
     (clientId === FIXTURE_CLIENT_ID || at < outputsFrom) &&

@@ -5,6 +5,7 @@ import { Codecs } from '../../../protocol/records/index.ts'
 import { connectClient, consume } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
+import { untilAllUpToDate } from '../../../src/testing/groups/group-waits.ts'
 import { useKafka } from '../../../src/testing/vitest.ts'
 import { application, PATIENT } from '../reset/application.ts'
 
@@ -12,9 +13,9 @@ const BRIEFLY = { timeoutMs: 300 }
 const NO_RESTART = { retries: 0, restartOnFailure: async () => false }
 
 /** Starts a consumer of orders, and resolves when it has closed after its first record. */
-async function readOne({ connected }, groupId: string, work = async () => {}) {
+async function readOne({ connected }, groupId: string, work = async () => {}, topics = ['orders']) {
   const consumer = await connected('consumer', { groupId, maxWaitTimeInMs: 50, retry: NO_RESTART })
-  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.subscribe({ topics, fromBeginning: true })
   const ended = new Promise((resolve) => {
     consumer.on(consumer.events.CRASH, resolve)
     consumer.on(consumer.events.END_BATCH_PROCESS, resolve)
@@ -77,6 +78,41 @@ test('after a job has finished, waits only for new records of its own topics', a
   await kafka.waitForNoLag(PATIENT)
   await kafka.produce('orders', 'b')
   await expect(kafka.waitForNoLag(BRIEFLY)).rejects.toThrow('no client has read orders-0@1')
+})
+
+test('waits for a topic to which a finished job subscribes, although it got no record', async () => {
+  const app = await application()
+  const { kafka } = app
+  await kafka.produce('orders', 'a')
+  await readOne(app, 'job', undefined, ['orders', 'invoices'])
+  await kafka.waitForNoLag(PATIENT)
+  await kafka.produce('invoices', 'b')
+  await expect(kafka.waitForNoLag(BRIEFLY)).rejects.toThrow('no client has read invoices-0@0')
+})
+
+test('waits for a group that joins while a finished one is checked', async () => {
+  const lags = [{ topic: 'orders', partition: 0, from: 0, end: 1, lag: 1 }]
+  const progress = { isSharing: false, isAssigned: true, unread: [], lags }
+  const joined = { name: 'next', progress: async () => progress, nextRecord: async () => undefined }
+  let running = []
+  const finished = {
+    name: 'job',
+    received: new Map(),
+    async progress() {
+      running = [joined]
+      return progress
+    },
+  }
+  const message = await untilAllUpToDate(
+    {
+      groups: () => running,
+      departed: () => [finished],
+      unread: () => undefined,
+      activity: { isWorking: false, busy: () => [] },
+    },
+    { timeoutMs: 0 },
+  )
+  expect(message).toMatch('The group next still has lag in orders-0')
 })
 
 test('without any group, waits until a client has read the records of the test', async () => {
