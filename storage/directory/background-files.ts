@@ -2,7 +2,7 @@
 // because Apache Kafka rejects a subdirectory that is not a partition.
 
 export const CONTROL_SOCKET = '.samsa-control'
-/** The address at which the broker has last listened. Only a clean stop in memory removes it. */
+/** The address at which the broker has last listened. It is empty if no data is left. */
 export const LAST_ADDRESS = '.samsa-address'
 export const BROKER_LOG = 'samsa.log'
 /** The older entries of samsa.log, which are moved here when it is rotated. */

@@ -3,8 +3,9 @@
 import type { Alarm } from '../../../base/clock.ts'
 import { EXIT_FAILURE, usageFailure } from '../../../base/start-failure.ts'
 import { LAST_ADDRESS } from '../../../storage/directory/background-files.ts'
+import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { withPrivateFiles } from '../shared/private-files.ts'
 import type { BrokerDetails, CommandContext } from '../shared/context.ts'
 import { serveRequests } from '../process/control-channel.ts'
@@ -65,6 +66,8 @@ export async function serveInBackground(
     nextCheck = context.clock.at(context.clock.monotonic() + SOCKET_CHECK_MS, checkSocket)
   }
   if (inMemory) checkSocket()
+  const saveAddress = (servers: string): void =>
+    writeFile(context.fs, join(directory, LAST_ADDRESS), Buffer.from(servers))
   let exitCode = EXIT_FAILURE
   try {
     exitCode = await run({
@@ -72,7 +75,7 @@ export async function serveInBackground(
       log: withSizeLimit(withPrivateFiles(context).fs, directory, context.log),
       reportDetails: (reported) => {
         details = reported
-        writeFile(context.fs, join(directory, LAST_ADDRESS), Buffer.from(reported.bootstrapServers))
+        saveAddress(reported.bootstrapServers)
       },
       ready: () => {
         if (state === 'starting') state = 'running'
@@ -83,9 +86,9 @@ export async function serveInBackground(
         return reason
       },
     })
-    // Nothing is left of this broker, so commands have no reason to insist on it.
-    if (inMemory && exitCode === 0 && server.isReachable())
-      removeFile(context.fs, join(directory, LAST_ADDRESS))
+    // Without data on disk, commands have no reason to insist on this broker after a clean stop.
+    const isClean = inMemory && exitCode === 0 && server.isReachable()
+    if (isClean && context.fs.stat(join(directory, META_PROPERTIES)) === undefined) saveAddress('')
     return exitCode
   } finally {
     nextCheck?.cancel()

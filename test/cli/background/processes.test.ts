@@ -118,18 +118,29 @@ test("commands in a subfolder use the project's broker", async () => {
   expect([code, error]).toEqual([1, expect.stringMatching(`is stopped.*\\s+localhost:${port}`)])
 })
 
-test('a broker in memory leaves its address only if it is killed', async () => {
+test('commands insist on a broker in memory only if it was killed, or has data on disk', async () => {
   const folder = newFolder()
-  const stopped = await started(folder, ['--memory'])
-  expect((await samsa(folder, ['stop'])).code).toBe(0)
-  expect(fs.readdirSync(stopped.data)).not.toContain('.samsa-address')
-  await stopped.hasExited()
+  async function runAndStop(words: string[]) {
+    const broker = await started(folder, words)
+    expect((await samsa(folder, ['stop'])).code).toBe(0)
+    await broker.hasExited()
+    return broker
+  }
+  async function expectRefusal({ port }) {
+    const { code, error } = await samsa(folder, ['topics'])
+    expect([code, error]).toEqual([1, expect.stringMatching(`is stopped.*\\s+localhost:${port}`)])
+  }
+  // This runs no command, because that would reach a real broker on port 9092.
+  const { data } = await runAndStop(['--memory'])
+  expect(fs.readFileSync(path.join(data, '.samsa-address'), 'utf8')).toBe('')
 
-  const { pid, port, hasExited } = await started(folder, ['--memory'])
-  process.kill(pid, 'SIGKILL')
-  await hasExited()
-  const { code, error } = await samsa(folder, ['topics'])
-  expect([code, error]).toEqual([1, expect.stringMatching(`is stopped.*\\s+localhost:${port}`)])
+  const killed = await started(folder, ['--memory'])
+  process.kill(killed.pid, 'SIGKILL')
+  await killed.hasExited()
+  await expectRefusal(killed)
+
+  await runAndStop([])
+  await expectRefusal(await runAndStop(['--memory']))
 })
 
 test("seed uses the registry of the project's broker, and names it in its advice", async () => {
