@@ -1,5 +1,5 @@
 // Retakes the picture of the map for docs/add-ons/console.md. Needs Chromium. Start
-// examples/reviews/run.sh first, and pass the URL of its broker's console.
+// the example reviews first, and pass the URL of its broker's console.
 //
 //   npx tsx test/e2e/web-pages/map-picture.ts http://localhost:8092
 import { startBrowser, Visitor } from './visitor.ts'
