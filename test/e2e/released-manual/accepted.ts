@@ -37,6 +37,10 @@ export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
   'Pass `--schema-registry URL` to export records with schema IDs.': [
     'names: samsa export --schema-registry VALUE has the default "the registry of the project\'s broker" instead of "none"',
   ],
+  // Maven 3.10, which comes with these toolchains, logs its own verdict at another level.
+  'Use Python 3.15 for the Python package, and Java 25 for the Java package.': [
+    'java: java does not print: [INFO] BUILD FAILURE',
+  ],
   'Pull `node:26-alpine` for the relay.': [
     'names: samsa run --relay-image VALUE has the default "node:26-alpine" instead of "node:22-alpine"',
   ],
