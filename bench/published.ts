@@ -92,16 +92,7 @@ export function publishedWorkloads(isShort: boolean): {
   return { workloads: pick(WORKLOADS, entries), libraries: pick(LIBRARY_WORKLOADS, entries) }
 }
 
-/**
- * Returns the current name of a stored workload. The results of Samsa 0.10.0 have the test files
- * once for each major version of Node, as in `files-jest-24`.
- */
-export function currentName(stored: string): string {
-  return stored.replace(/^(files-\w+)-\d+$/, '$1')
-}
-
-export function noteOf(stored: string): string {
-  const name = currentName(stored)
+export function noteOf(name: string): string {
   return [...WORKLOADS, ...LIBRARY_WORKLOADS].find((one) => one.name === name)!.note
 }
 

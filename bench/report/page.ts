@@ -1,6 +1,6 @@
 // Generates docs/performance.md. Every measured result on the page comes from one results file.
 import { MAX_STEAL } from '../method/run.ts'
-import { currentName, type Entry, noteOf, type Section, SECTIONS } from '../published.ts'
+import { type Entry, noteOf, type Section, SECTIONS } from '../published.ts'
 import type { Results, StoredWorkload } from '../results.ts'
 import { CHART, CHART_TITLE } from './chart.ts'
 import {
@@ -88,7 +88,7 @@ function section({ title, entries, text, isByWorkload }: Section, results: Resul
 
 function shownOf({ name, figures }: Entry, { workloads }: Results): Shown[] {
   return workloads
-    .filter((one) => currentName(one.name) === name)
+    .filter((one) => one.name === name)
     .map((workload) => ({
       workload,
       rows: compareRows(workload).filter(

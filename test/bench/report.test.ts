@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { rowsOf } from '../../bench/libraries/turns.ts'
-import { currentName, publishedWorkloads, SECTIONS } from '../../bench/published.ts'
+import { publishedWorkloads, SECTIONS } from '../../bench/published.ts'
 import { CHART } from '../../bench/report/chart.ts'
 import { pageOf } from '../../bench/report/page.ts'
 import { withFigures } from '../../bench/report/readme.ts'
@@ -42,8 +42,7 @@ describe('the published results', () => {
   test('are one whole run of --publish', () => {
     const { workloads, libraries } = publishedWorkloads(results.args.includes('--short'))
     const names = (all: readonly { name: string }[]) => all.map(({ name }) => name)
-    const measured = new Set(names(results.workloads).map(currentName))
-    expect([...measured]).toEqual(names([...workloads, ...libraries]))
+    expect(names(results.workloads)).toEqual(names([...workloads, ...libraries]))
     expect(results.args).toContain('--publish')
     expect(results.failures).toEqual([])
   })
