@@ -91,11 +91,14 @@ test('waits for a topic to which a finished job subscribes, although it got no r
 })
 
 test('waits for a group that joins while a finished one is checked', async () => {
-  const lags = [{ topic: 'orders', partition: 0, from: 0, end: 1, lag: 1 }]
+  const unfetched = { committed: null, isFetched: false, readsAborted: false }
+  const lags = [{ topic: 'orders', partition: 0, from: 0, end: 1, lag: 1, ...unfetched }]
   const progress = { isSharing: false, isAssigned: true, unread: [], lags }
-  const joined = { name: 'next', progress: async () => progress, nextRecord: async () => undefined }
+  const lookups = { nextRecord: async () => undefined, allGroups: async () => [] }
+  const joined = { ...lookups, name: 'next', progress: async () => progress }
   let running = []
   const finished = {
+    ...lookups,
     name: 'job',
     received: new Map(),
     async progress() {
