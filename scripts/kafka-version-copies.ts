@@ -6,12 +6,9 @@ const MATRIX = 'test/e2e/real-clients/matrix'
 const JAVA_CLIENTS = `${MATRIX}/programs/java`
 const RELEASES_POM = `${APACHE}/releases/pom.xml`
 
-/**
- * Matches the version of a POM and of its Kafka dependencies. The examples of Kafka Streams have
- * their own version, because Maven cannot resolve their newest one.
- */
+/** Matches the version of a POM and of its Kafka dependencies. */
 const IN_POM =
-  /(?<=>(?:org\.apache\.kafka|samsa\.\w+)<\/groupId>\s*<artifactId>(?!kafka-streams-examples)[^<]+<\/artifactId>\s*<version>)\d+\.\d+\.\d+/g
+  /(?<=>(?:org\.apache\.kafka|samsa\.\w+)<\/groupId>\s*<artifactId>[^<]+<\/artifactId>\s*<version>)\d+\.\d+\.\d+/g
 const versionAfter = (name: string): RegExp => new RegExp(`(?<=${name} )\\d+\\.\\d+\\.\\d+`, 'g')
 
 /** The pattern that finds the copies in each file. Some files also name older versions. */
