@@ -36,15 +36,16 @@ export function parseExact(text: string, isLong = isLongInteger): unknown {
   }) as unknown
 }
 
-/**
- * Like JSON.stringify, but writes a bigint or an ExactDecimal as a number. `check` receives every
- * other value, at any depth.
- */
-export function textOfExact(
-  value: unknown,
-  indent = 0,
-  check?: (member: unknown, name: string) => void,
-): string | undefined {
+interface TextOptions {
+  /** Receives every value but a bigint or an ExactDecimal, at any depth. */
+  readonly check?: (member: unknown, name: string) => void
+  /** Returns the JSON number to write for the text of an ExactDecimal. */
+  readonly decimalText?: (text: string) => string
+}
+
+/** Like JSON.stringify, but writes a bigint or an ExactDecimal as a number. */
+export function textOfExact(value: unknown, options: TextOptions = {}): string | undefined {
+  const { check, decimalText = String } = options
   let mark = FIRST_MARK
   let longs = 0
   function replacer(this: Record<string, unknown>, name: string, member: unknown): unknown {
@@ -56,13 +57,13 @@ export function textOfExact(
       return member
     }
     longs++
-    return `${mark}${member}`
+    return `${mark}${typeof member === 'string' ? decimalText(member) : member}`
   }
-  let text = JSON.stringify(value, replacer, indent)
+  let text = JSON.stringify(value, replacer)
   if (longs === 0) return text
   if (text.match(MARKS)!.length > longs) {
     mark = unusedMark(text)
-    text = JSON.stringify(value, replacer, indent)
+    text = JSON.stringify(value, replacer)
   }
   return text.replace(new RegExp(`"\\\\udfff${mark.slice(1)}([\\d.eE+-]+)"`, 'g'), '$1')
 }

@@ -1,10 +1,6 @@
 // Serdes convert keys and values to bytes and back, in the formats of Apache Kafka's Java serdes.
 // A null key or value is null on the wire too and never reaches a serde.
-import { tagOf } from '../../../base/built-in-types.ts'
-import { parseExact, textOfExact } from '../../../base/exact-json.ts'
-import { isNativeJson } from '../../../base/native-json.ts'
 import { asBuffer, binaryString, type Binary, putBinary } from '../../../protocol/records/binary.ts'
-import { kindOf } from './arguments.ts'
 import {
   serializeChecked,
   int64In,
@@ -14,6 +10,7 @@ import {
   utf8,
 } from './binary-serde.ts'
 import { numberOf, wrongType } from './callback-results.ts'
+import { jsonTextOf, parseJsonText } from './json-text.ts'
 import type { Change, Window, Windowed } from './record.ts'
 
 export interface Serde<T> {
@@ -109,37 +106,14 @@ function json<T>(first: never, second: Serde<T>): () => T
 function json<T = unknown>(check?: (value: unknown) => T): Serde<T>
 function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
   const parse = (text: string): T => {
-    const value = parseExact(text, isChangedByNumber)
+    const value = parseJsonText(text)
     return check === undefined ? (value as T) : rejectPromise(check(value))
   }
   return serdeOf({
-    encode(value) {
-      const text = isNativeJson(value)
-        ? (JSON.stringify(value) as string | undefined)
-        : textOfExact(value, 0, rejectLostValue)
-      if (text === undefined)
-        throw new TypeError(`a value of type ${typeof value} cannot be serialized as JSON`)
-      return utf8.encode(text)
-    },
+    encode: (value) => utf8.encode(jsonTextOf(value)),
     decode: (binary) => parse(utf8.decode(binary)),
     read: (from, start, end) => parse(utf8.read(from, start, end)),
   })
-}
-
-/** A large sum that was written as a number, such as 4000000000000000000, thus stays a number. */
-function isChangedByNumber(digits: string): boolean {
-  return String(Number(digits)) !== digits
-}
-
-/** Throws for the values whose content JSON.stringify discards without an error. */
-function rejectLostValue(value: unknown, name: string): void {
-  const isLost =
-    typeof value === 'number'
-      ? !Number.isFinite(value)
-      : tagOf(value) === '[object Map]' || tagOf(value) === '[object Set]'
-  if (!isLost) return
-  const place = name === '' ? '' : ` in the member '${name}'`
-  throw new TypeError(`${kindOf(value)}${place} cannot be serialized as JSON`)
 }
 
 /** A registered symbol, so that it is the same in the ES module and the CommonJS build. */

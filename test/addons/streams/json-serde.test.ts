@@ -55,7 +55,37 @@ test('a circular value fails', () => {
 test('a precise decimal is written as a number with all its digits', () => {
   const amount = new ExactDecimal('-1.333333333333333333e-2')
   expect(write({ amount, text: String(amount) })).toBe(
-    '{"amount":-1.333333333333333333e-2,"text":"-1.333333333333333333e-2"}',
+    '{"amount":-1.333333333333333333E-0002,"text":"-1.333333333333333333e-2"}',
   )
+  expect(write([new ExactDecimal('0.333333333333333333')])).toBe('[0.333333333333333333E000]')
   expect(() => new ExactDecimal('1,"admin":true')).toThrow('expects a number in a string')
+})
+
+test('a precise decimal that was stored is the same decimal again', async () => {
+  const decimals = fc.stringMatching(/^-?(0|[1-9]\d{0,24})(\.\d{1,30})?(e-?[1-9]\d{0,3})?$/)
+  await fc.assert(
+    fc.property(decimals, fc.bigInt(), fc.double({ noNaN: true }), (text, id, double) => {
+      const amount = new ExactDecimal(text)
+      const sum = Number.isFinite(double) ? double + 0 : 0
+      const others = { id, sum, note: `${write(amount)},` }
+      const stored = write({ amount, list: [amount], others })
+      expect(read(stored)).toEqual({ amount, list: [amount], others: read(write(others)) })
+      expect(read(write(amount))).toEqual(amount)
+      expect(JSON.parse(stored).amount).toBe(Number(text))
+    }),
+    { seed: 1, numRuns: 500 },
+  )
+})
+
+test.each([
+  ['C', '0.10000000000000001'],
+  ['C with an exponent', '1.00000000000000006E-01'],
+  ['C at one', '1.00000000000000022E+00'],
+  ['Java', '2.2345678901234567E10'],
+  ['XML Schema', '1.2345678901234567E0'],
+  ['.NET', '1.2345678901234567E-005'],
+  ['PostgreSQL', '33.3333333333333333'],
+])('a long decimal from %s is a number', (_, text) => {
+  expect(read(text)).toBe(Number(text))
+  expect(read(`[${text},1.5E000]`)).toEqual([Number(text), new ExactDecimal('1.5')])
 })

@@ -1,0 +1,60 @@
+// The text of `Serdes.json`. A value that it writes is read back with the same digits and types.
+import { tagOf } from '../../../base/built-in-types.ts'
+import { ExactDecimal } from '../../../base/exact-decimal.ts'
+import { parseExact, textOfExact } from '../../../base/exact-json.ts'
+import { isNativeJson } from '../../../base/native-json.ts'
+import { kindOf } from './arguments.ts'
+
+/**
+ * An ExactDecimal is written with an exponent that starts with three zeros, which does not change
+ * its value. Its digits cannot identify it, because other programs print doubles with as many.
+ */
+const DECIMAL_EXPONENT = /E(-?)000(\d*)$/
+const MAY_HAVE_DECIMAL = /\dE-?000/
+
+export function jsonTextOf(value: unknown): string {
+  const text = isNativeJson(value)
+    ? (JSON.stringify(value) as string | undefined)
+    : textOfExact(value, { check: rejectLostValue, decimalText })
+  if (text === undefined)
+    throw new TypeError(`a value of type ${typeof value} cannot be serialized as JSON`)
+  return text
+}
+
+export function parseJsonText(text: string): unknown {
+  if (MAY_HAVE_DECIMAL.test(text)) return JSON.parse(text, reviveNumber) as unknown
+  return parseExact(text, isChangedByNumber)
+}
+
+function decimalText(text: string): string {
+  const [digits, exponent = ''] = text.split(/[eE]\+?/)
+  return exponent.startsWith('-')
+    ? `${digits}E-000${exponent.slice(1)}`
+    : `${digits}E000${exponent}`
+}
+
+function reviveNumber(_name: string, value: unknown, context?: { source: string }): unknown {
+  if (typeof value !== 'number') return value
+  const { source } = context!
+  if (/^-?\d{16,}$/.test(source)) return isChangedByNumber(source) ? BigInt(source) : value
+  const exponent = DECIMAL_EXPONENT.exec(source)
+  if (exponent === null) return value
+  const [, sign, digits] = exponent
+  return new ExactDecimal(source.slice(0, exponent.index) + (digits && `e${sign}${digits}`))
+}
+
+/** A large sum that was written as a number, such as 4000000000000000000, thus stays a number. */
+function isChangedByNumber(digits: string): boolean {
+  return String(Number(digits)) !== digits
+}
+
+/** Throws for the values whose content JSON.stringify discards without an error. */
+function rejectLostValue(value: unknown, name: string): void {
+  const isLost =
+    typeof value === 'number'
+      ? !Number.isFinite(value)
+      : tagOf(value) === '[object Map]' || tagOf(value) === '[object Set]'
+  if (!isLost) return
+  const place = name === '' ? '' : ` in the member '${name}'`
+  throw new TypeError(`${kindOf(value)}${place} cannot be serialized as JSON`)
+}
