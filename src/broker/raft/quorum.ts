@@ -484,6 +484,15 @@ export function votersChanged(rules: QuorumRules, quorum: Quorum, context: StepC
 }
 
 /**
+ * Returns the high watermark that this node reports as the leader, or -1 until it has committed a
+ * record of its own epoch. The previous leader may have committed more than this node knows, and a
+ * follower that trusted the older offset would act on outdated metadata.
+ */
+export function leaderHighWatermark({ role, highWatermark }: Quorum): number {
+  return role.name === 'leader' && highWatermark > role.startOffset ? highWatermark : -1
+}
+
+/**
  * Whether this leader was removed from the voters and must resign. It keeps leading until the
  * removal is committed.
  */

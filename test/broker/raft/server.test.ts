@@ -7,7 +7,7 @@ import { RaftServer } from '../../../src/broker/raft/server.ts'
 import { EMPTY_SLICE } from '../../../storage/log/log-slice.ts'
 
 /** Creates an idle leader, and records the responses to fetches at the end of its log. */
-function idleLeader() {
+function idleLeader({ epochStart = 0, knownHighWatermark = 5 } = {}) {
   const clock = new VirtualClock()
   const copy = {
     isOpen: true,
@@ -15,7 +15,8 @@ function idleLeader() {
     compare: () => ({ kind: 'same' }),
     read: () => EMPTY_SLICE,
   }
-  const quorum = { epoch: 1, leaderId: 1, highWatermark: 5, role: { name: 'leader' } }
+  const role = { name: 'leader', startOffset: epochStart }
+  const quorum = { epoch: 1, leaderId: 1, highWatermark: 5, role }
   const waiting = new Set<() => void>()
   const driver = {
     log: copy,
@@ -40,13 +41,18 @@ function idleLeader() {
     currentLeaderEpoch: 1,
     fetchOffset: 5,
     lastFetchedEpoch: 1,
-    highWatermark: 5,
+    highWatermark: knownHighWatermark,
   }
   const topics = [{ topic: '', topicId: ONE_UUID, partitions: [requested] }]
   const request = { clusterId: 'c', replicaState: { replicaId: 2 }, maxWaitMs: 500, topics }
   const responses: number[] = []
-  const fetch = (): void => server.fetch(request as never, () => responses.push(clock.monotonic()))
-  return { clock, server, waiting, responses, fetch }
+  const highWatermarks: number[] = []
+  const fetch = (): void =>
+    server.fetch(request as never, (response) => {
+      responses.push(clock.monotonic())
+      highWatermarks.push(response.responses![0]!.partitions![0]!.highWatermark!)
+    })
+  return { clock, server, waiting, responses, highWatermarks, fetch }
 }
 
 test('a node with a new disk rejects vote requests addressed to its old directory ID', () => {
@@ -101,3 +107,17 @@ test('a fetch that times out is removed from the waiting set', () => {
   expect(responses).toEqual([500, 1000, 1500])
   expect(waiting.size).toBe(0)
 })
+
+test.each([
+  { epochStart: 4, reported: 5, after: 0 },
+  { epochStart: 5, reported: -1, after: 500 },
+])(
+  'a leader reports a high watermark only if it has committed a record of its epoch (%#)',
+  ({ epochStart, reported, after }) => {
+    const leader = idleLeader({ epochStart, knownHighWatermark: -1 })
+    leader.fetch()
+    leader.clock.advance(500)
+    expect(leader.highWatermarks).toEqual([reported])
+    expect(leader.responses).toEqual([after])
+  },
+)
