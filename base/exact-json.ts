@@ -50,14 +50,14 @@ export function textOfExact(value: unknown, options: TextOptions = {}): string |
   let longs = 0
   function replacer(this: Record<string, unknown>, name: string, member: unknown): unknown {
     // `member` is the result of toJSON, which is a string for a decimal.
-    const isNumber =
-      typeof member === 'bigint' || (typeof member === 'string' && isExactDecimal(this[name]))
-    if (!isNumber) {
+    const source = typeof member === 'string' ? this[name] : member
+    const isDecimal = typeof source === 'object' && isExactDecimal(source)
+    if (!isDecimal && typeof member !== 'bigint') {
       check?.(member, name)
       return member
     }
     longs++
-    return `${mark}${typeof member === 'string' ? decimalText(member) : member}`
+    return `${mark}${isDecimal ? decimalText(source.text) : String(member)}`
   }
   let text = JSON.stringify(value, replacer)
   if (longs === 0) return text

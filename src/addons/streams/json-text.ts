@@ -6,11 +6,11 @@ import { isNativeJson } from '../../../base/native-json.ts'
 import { kindOf } from './arguments.ts'
 
 /**
- * An ExactDecimal is written with an exponent that starts with three zeros, which does not change
+ * An ExactDecimal is written with an exponent that starts with five zeros, which does not change
  * its value. Its digits cannot identify it, because other programs print doubles with as many.
  */
-const DECIMAL_EXPONENT = /E(-?)000(\d*)$/
-const MAY_HAVE_DECIMAL = /\dE-?000/
+const DECIMAL_EXPONENT = /E(-?)00000(\d*)$/
+const MAY_HAVE_DECIMAL = /\dE-?00000/
 
 export function jsonTextOf(value: unknown): string {
   const text = isNativeJson(value)
@@ -29,8 +29,8 @@ export function parseJsonText(text: string): unknown {
 function decimalText(text: string): string {
   const [digits, exponent = ''] = text.split(/[eE]\+?/)
   return exponent.startsWith('-')
-    ? `${digits}E-000${exponent.slice(1)}`
-    : `${digits}E000${exponent}`
+    ? `${digits}E-00000${exponent.slice(1)}`
+    : `${digits}E00000${exponent}`
 }
 
 function reviveNumber(_name: string, value: unknown, context?: { source: string }): unknown {

@@ -55,9 +55,10 @@ test('a circular value fails', () => {
 test('a precise decimal is written as a number with all its digits', () => {
   const amount = new ExactDecimal('-1.333333333333333333e-2')
   expect(write({ amount, text: String(amount) })).toBe(
-    '{"amount":-1.333333333333333333E-0002,"text":"-1.333333333333333333e-2"}',
+    '{"amount":-1.333333333333333333E-000002,"text":"-1.333333333333333333e-2"}',
   )
-  expect(write([new ExactDecimal('0.333333333333333333')])).toBe('[0.333333333333333333E000]')
+  expect(write([new ExactDecimal('0.333333333333333333')])).toBe('[0.333333333333333333E00000]')
+  expect(read(write({ price: { toJSON: () => amount } }))).toEqual({ price: amount })
   expect(() => new ExactDecimal('1,"admin":true')).toThrow('expects a number in a string')
 })
 
@@ -83,9 +84,10 @@ test.each([
   ['C at one', '1.00000000000000022E+00'],
   ['Java', '2.2345678901234567E10'],
   ['XML Schema', '1.2345678901234567E0'],
+  ['Pascal', '1.23456789012345E-0001'],
   ['.NET', '1.2345678901234567E-005'],
   ['PostgreSQL', '33.3333333333333333'],
 ])('a long decimal from %s is a number', (_, text) => {
   expect(read(text)).toBe(Number(text))
-  expect(read(`[${text},1.5E000]`)).toEqual([Number(text), new ExactDecimal('1.5')])
+  expect(read(`[${text},1.5E00000]`)).toEqual([Number(text), new ExactDecimal('1.5')])
 })

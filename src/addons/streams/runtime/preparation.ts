@@ -28,11 +28,11 @@ export function createPrepare(
     serdes: NonNullable<StateStore['serdes']>,
     records: readonly Serialized[],
   ) => {
-    for (const of of ['key', 'value'] as const) {
+    for (const side of ['key', 'value'] as const) {
       for (let i = 0; i < records.length;) {
-        const bytes = records[i]![of]
+        const bytes = records[i]![side]
         try {
-          const pending = bytes === null ? undefined : serdes[of].prepare?.(bytes)
+          const pending = bytes === null ? undefined : serdes[side].prepare?.(bytes)
           if (pending !== undefined) await pending
           i++
         } catch (error) {
