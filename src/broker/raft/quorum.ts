@@ -484,12 +484,12 @@ export function votersChanged(rules: QuorumRules, quorum: Quorum, context: StepC
 }
 
 /**
- * Returns the high watermark that this node reports as the leader, or -1 until it has committed a
- * record of its own epoch. The previous leader may have committed more than this node knows, and a
- * follower that trusted the older offset would act on outdated metadata.
+ * Returns the high watermark to report. A leader reports -1 until it has committed a record of its
+ * own epoch. The previous leader may have committed more than this node knows, and a follower that
+ * trusted the older offset would act on outdated metadata.
  */
-export function leaderHighWatermark({ role, highWatermark }: Quorum): number {
-  return role.name === 'leader' && highWatermark > role.startOffset ? highWatermark : -1
+export function reportedHighWatermark({ role, highWatermark }: Quorum): number {
+  return role.name === 'leader' && highWatermark <= role.startOffset ? -1 : highWatermark
 }
 
 /**

@@ -246,7 +246,7 @@ export class KafkaRaftClient {
     return {
       leaderId,
       leaderEpoch: this.leaderEpoch(),
-      highWatermark: this.highWatermark(),
+      highWatermark: rules.reportedHighWatermark(this.quorum),
       logEndOffset: this.logEndOffset(),
       voterIds: this.rules.voters,
       kraftVersion: this.voters.latest().kraftVersion,

@@ -2,7 +2,7 @@
 // and the previous change must be committed. Otherwise two leaders could find disjoint majorities.
 // A new leader must first commit a record in its own epoch, because other nodes may hold a voter
 // change from its predecessor that it does not have.
-import { leaderHighWatermark, type Quorum } from './quorum.ts'
+import type { Quorum } from './quorum.ts'
 import { isVoter, type QuorumRules, type Replica } from './quorum-rules.ts'
 
 /**
@@ -18,8 +18,8 @@ export function voterChangeBlocker(
   rules: QuorumRules,
   quorum: Quorum,
 ): VoterChangeBlocker | undefined {
-  const highWatermark = leaderHighWatermark(quorum)
-  if (highWatermark < 0) return 'epoch not committed'
+  const { role, highWatermark } = quorum
+  if (role.name !== 'leader' || highWatermark <= role.startOffset) return 'epoch not committed'
   return highWatermark <= (rules.votersOffset ?? -1) ? 'voters not committed' : undefined
 }
 

@@ -216,7 +216,7 @@ export class RaftServer {
       offset,
     })
     const slice = raft.log.read(offset, request.maxBytes)
-    const highWatermark = rules.leaderHighWatermark(raft.quorum)
+    const highWatermark = rules.reportedHighWatermark(raft.quorum)
     const isNews = slice.byteLength > 0 || highWatermark > requested.highWatermark
     if (isNews || this.#isStopped || clock.monotonic() >= wait.until) {
       return wait.respond(this.#fetchResponse({ slice }), () => slice.release())
@@ -253,7 +253,7 @@ export class RaftServer {
     const partition = {
       partitionIndex: 0,
       errorCode,
-      highWatermark: rules.leaderHighWatermark(this.#options.raft.quorum),
+      highWatermark: rules.reportedHighWatermark(this.#options.raft.quorum),
       logStartOffset: this.#options.raft.log.startOffset,
       divergingEpoch: found.divergingEpoch ?? NO_LOG_END,
       snapshotId: found.snapshotId ?? NO_LOG_END,

@@ -3,8 +3,10 @@ import { Deadlines } from '../../../base/deadlines.ts'
 import { ONE_UUID } from '../../../base/uuid.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { votersRecord } from '../../../src/broker/raft/control-records.ts'
 import { RaftServer } from '../../../src/broker/raft/server.ts'
 import { EMPTY_SLICE } from '../../../storage/log/log-slice.ts'
+import { diskOf, elected, replicated, scriptedNode, voter } from './scripted-node.ts'
 
 /** Creates an idle leader, and records the responses to fetches at the end of its log. */
 function idleLeader({ epochStart = 0, knownHighWatermark = 5 } = {}) {
@@ -121,3 +123,27 @@ test.each([
     expect(leader.responses).toEqual([after])
   },
 )
+
+test('the status of a new leader has no high watermark', () => {
+  const node = elected()
+  expect(node.raft.status().highWatermark).toBe(-1)
+  expect(replicated(node).raft.status().highWatermark).toBe(node.raft.logEndOffset())
+})
+
+test('a removed leader responds at once to the fetch that commits its removal', () => {
+  const { raft, server } = replicated(elected(scriptedNode({ voters: [1, 2].map(voter) })), [2])
+  const highWatermark = raft.highWatermark()
+  raft.appendControlRecords([votersRecord([voter(2)])])
+  raft.flushNow()
+  const fetchOffset = raft.logEndOffset()
+  const epochs = { currentLeaderEpoch: 1, lastFetchedEpoch: 1 }
+  const own = { partition: 0, ...epochs, fetchOffset, highWatermark, replicaDirectoryId: diskOf(2) }
+  const topics = [{ topic: '', topicId: ONE_UUID, partitions: [own] }]
+  const request = { clusterId: 'c', replicaState: { replicaId: 2 }, maxWaitMs: 500, topics }
+  const respond = vi.fn()
+  server.fetch({ ...request, maxBytes: 1000 } as never, respond)
+  expect(raft.isLeader()).toBe(false)
+  expect(respond.mock.calls[0]![0].responses[0].partitions).toMatchObject([
+    { errorCode: errors.NONE, highWatermark: fetchOffset },
+  ])
+})

@@ -100,6 +100,7 @@ async function checkQuorumHealth(
   newHost: string | undefined,
 ): Promise<ClusterHealth> {
   const { quorum, listeners } = await quorumOf(client)
+  if (quorum.highWatermark < 0) return { lack: 'the election of a controller is not complete.' }
   const behind = quorum.currentVoters.find(
     ({ logEndOffset }) => logEndOffset < quorum.highWatermark,
   )
