@@ -73,6 +73,8 @@ export class OffsetCheckpoints {
    * file and partition. For partitions that are open now, the files may hold newer values.
    */
   readonly #loadedOffsets: ReadonlyMap<string, Map<string, number>>
+  /** False until the cleaner's file may have an entry. Most brokers never need that file. */
+  #hasCleanerFile: boolean
   /** True while partitions remain to be opened. Their entries are preserved until then. */
   #isOpening = true
   /** The current content of each file, if it is known for certain. */
@@ -102,6 +104,7 @@ export class OffsetCheckpoints {
       [LOG_START_OFFSET_CHECKPOINT, this.#readOne(LOG_START_OFFSET_CHECKPOINT) ?? new Map()],
       [CLEANER_CHECKPOINT, this.#readOne(CLEANER_CHECKPOINT) ?? new Map()],
     ])
+    this.#hasCleanerFile = this.#loadedOffsets.get(CLEANER_CHECKPOINT)!.size > 0
   }
 
   of(name: string): CheckpointedOffsets {
@@ -352,9 +355,8 @@ export class OffsetCheckpoints {
       [HIGH_WATERMARK_CHECKPOINT, formatCheckpoint(watermarks)],
       [TOPIC_IDS, formatTopicIds(topicIds)],
     ])
-    const isCleanedKnown = this.#writtenContents.has(CLEANER_CHECKPOINT)
-    const hadCleaned = isCleanedKnown || this.#loadedOffsets.get(CLEANER_CHECKPOINT)!.size > 0
-    if (cleaned.length > 0 || hadCleaned) texts.set(CLEANER_CHECKPOINT, formatCheckpoint(cleaned))
+    this.#hasCleanerFile ||= cleaned.length > 0
+    if (this.#hasCleanerFile) texts.set(CLEANER_CHECKPOINT, formatCheckpoint(cleaned))
     return texts.set(LOG_START_OFFSET_CHECKPOINT, formatCheckpoint(starts))
   }
 

@@ -367,3 +367,24 @@ test('an offline partition that was never compacted gets no cleaner checkpoint',
   expect(starts()).toContain('t 1 6')
   expect(rows(CLEANER_CHECKPOINT)).toEqual([])
 })
+
+test.each(['after a restart', 'after a failed write'])(
+  'the cleaner offset of a deleted topic is removed %s',
+  (when) => {
+    open = [{ ...ends('t', 0, 5), cleaned: 70 }]
+    checkpoints.write()
+    if (when === 'after a restart') checkpoints = reopen()
+    else {
+      open[0]!.cleaned = 80
+      fs.decide(({ path }) =>
+        path.includes(CLEANER_CHECKPOINT) ? { kind: 'fail', code: 'ENOSPC' } : undefined,
+      )
+      expect(checkpoints.write()).toBe(false)
+      fs.decide(() => undefined)
+    }
+    checkpoints.dropEntries('t', 0)
+    open = [ends('t', 0, 0)]
+    expect(checkpoints.write()).toBe(true)
+    expect(reopen().of('t-0').cleanedOffset).toBe(0)
+  },
+)
