@@ -279,6 +279,9 @@ class NodeSocket implements Socket, SocketEvents {
 
   end(): void {
     this.#socket!.end()
+    // A TCP socket that has ended reports its close even if it was paused.
+    this.#isPaused = false
+    this.#deliverPending()
   }
 
   /** Destroys the socket. A pending close event is delivered without waiting for the network. */

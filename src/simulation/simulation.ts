@@ -75,6 +75,8 @@ const POLL_MS = 50
  * sync.
  */
 const MAX_RECOVERY_MS = 90_000
+/** A deleted topic can have thousands of tiny segments, whose files are removed one at a time. */
+const MAX_CLEAN_UP_MS = 300_000
 
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const run = new Simulation(options)
@@ -211,7 +213,7 @@ class Simulation {
   async #awaitCleanUp(): Promise<void> {
     this.#describeWait = () =>
       this.#nodes.flatMap((id) => leftoverDirectory(this.#cluster, id) ?? []).join(', ')
-    await this.#until(() => this.#describeWait() === '', MAX_RECOVERY_MS)
+    await this.#until(() => this.#describeWait() === '', MAX_CLEAN_UP_MS)
   }
 
   async #readAll(
@@ -276,7 +278,7 @@ class Simulation {
     return new TopicOwner(client, {
       seed,
       kind,
-      exists: () => this.#cluster.metadata?.topicsByName.has(topic) === true,
+      committedId: () => this.#cluster.metadata?.topicsByName.get(topic)?.id,
       note: (line) => this.#addToTimeline(line),
     })
   }

@@ -59,8 +59,8 @@ export const KEYED: OwnedTopic = {
 }
 
 export interface TopicOwnerOptions {
-  /** Returns whether the topic exists in the committed metadata. */
-  exists(): boolean
+  /** Returns the topic's id in the committed metadata, which may lag behind a deletion. */
+  committedId(): string | undefined
   readonly seed: number
   readonly kind: OwnedTopic
   readonly note: (line: string) => void
@@ -74,6 +74,7 @@ export class TopicOwner {
   readonly #ackedValues = new Map<string, string[]>()
   readonly #busyPartitions = new Set<number>()
   #state: 'absent' | 'changing' | 'there' = 'absent'
+  #deletedId: string | undefined
   #partitions = 0
   #sentCount = 0
   #actionCount = 0
@@ -193,7 +194,9 @@ export class TopicOwner {
       const errorCode = response?.topics[0]?.errorCode
       // A stalled controller that does not know it was replaced may still report the deleted topic
       // as existing.
-      const isKnown = errorCode === errors.TOPIC_ALREADY_EXISTS && this.#options.exists()
+      const id = this.#options.committedId()
+      const isNew = id !== undefined && id !== this.#deletedId
+      const isKnown = errorCode === errors.TOPIC_ALREADY_EXISTS && isNew
       const isThere = errorCode === errors.NONE || isKnown
       if (!isThere) return client.later(() => this.#create(numPartitions))
       this.#partitions = numPartitions
@@ -209,6 +212,7 @@ export class TopicOwner {
    */
   #delete(done: () => void): void {
     const client = this.#client
+    this.#deletedId = client.topicId
     const topics = [{ name: null, topicId: client.topicId }]
     const draft = () => ({ topics, timeoutMs: 3000 })
     client.call(client.anyNode(), { api: DeleteTopics, draft }, (response) => {
