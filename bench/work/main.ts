@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { systemClock } from '../../base/clock.ts'
-import { createTopics } from '../../src/client/admin.ts'
+import { createTopics } from '../../src/client/admin/admin.ts'
 import { connectClient } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { stablePort } from '../../test/support/port.ts'

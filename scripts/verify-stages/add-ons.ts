@@ -23,7 +23,7 @@ export const ADD_ONS: readonly Stage[] = [
     sources: [
       'src/addons/streams/state/',
       'src/addons/streams/runtime/',
-      'src/client/streams-group-member.ts',
+      'src/client/consumer/streams-group-member.ts',
     ],
   },
   {
@@ -48,7 +48,7 @@ export const ADD_ONS: readonly Stage[] = [
     name: 'backlog',
     covers: 'checks that windows lose none of a million waiting records after a repartition topic',
     command: tsx('bench/backlog/main.ts'),
-    sources: ['src/addons/streams/runtime/', 'src/client/fetcher.ts'],
+    sources: ['src/addons/streams/runtime/', 'src/client/fetch/fetcher.ts'],
   },
   {
     name: 'lab',

@@ -15,7 +15,7 @@ import type { Address, Network } from '../net/network.ts'
 import { LoginRejected, LoginInterrupted, TlsFailure } from '../net/session.ts'
 import { type Peer, PeerError } from '../net/peer.ts'
 import { ClientError, hasRetriableCode, isRetriableError, KafkaError } from './errors.ts'
-import { Link } from './link.ts'
+import { Link } from './connection/link.ts'
 import { errors } from '../../protocol/errors.ts'
 import { type CommandTarget, formatAddress } from './printed-command.ts'
 

@@ -1,7 +1,7 @@
 // Starts the fixture for a check. Each instance of the program gets its own listener, so the broker
 // knows the sender of every request, whatever its client library, client ID or operating system.
 import { Client } from '../client/client.ts'
-import { TransactionalProducer } from '../client/transactional-producer.ts'
+import { TransactionalProducer } from '../client/producer/transactional-producer.ts'
 import { FIXTURE_CLIENT_ID } from '../telemetry/own-clients.ts'
 import type { TestKafka } from '../testing/kafka.ts'
 import { startBrokers } from '../testing/setup/start-brokers.ts'

@@ -9,10 +9,10 @@ import {
   deleteTopics,
   increasePartitions,
   listGroups,
-} from '../../src/client/admin.ts'
+} from '../../src/client/admin/admin.ts'
 import { type Client, connectClient } from '../../src/client/client.ts'
 import { KafkaError } from '../../src/client/errors.ts'
-import { commitOffsets, committedOffsets } from '../../src/client/group-offsets.ts'
+import { commitOffsets, committedOffsets } from '../../src/client/admin/group-offsets.ts'
 import { clientPort } from '../../src/simulation/cluster.ts'
 import { ClusterHarness } from '../support/cluster-harness.ts'
 

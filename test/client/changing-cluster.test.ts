@@ -1,7 +1,7 @@
 // Tests consumers and producers on an in-memory cluster whose logs and addresses change.
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
-import { deleteTopics } from '../../src/client/admin.ts'
+import { deleteTopics } from '../../src/client/admin/admin.ts'
 import {
   Client,
   Consumer,

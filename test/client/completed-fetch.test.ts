@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest'
 import { CRC_AT } from '../../protocol/records/batch.ts'
 import { BatchView, buildBatch, Codecs } from '../../protocol/records/index.ts'
-import { CompletedFetch, decodedParts } from '../../src/client/completed-fetch.ts'
-import type { ConsumedRecord } from '../../src/client/record-view.ts'
+import { CompletedFetch, decodedParts } from '../../src/client/fetch/completed-fetch.ts'
+import type { ConsumedRecord } from '../../src/client/records/record-view.ts'
 
 const codecs = new Codecs()
 

@@ -2,7 +2,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { BatchBuilder } from '../../protocol/records/builder.ts'
 import { Codecs } from '../../protocol/records/index.ts'
-import { CompletedFetch } from '../../src/client/completed-fetch.ts'
+import { CompletedFetch } from '../../src/client/fetch/completed-fetch.ts'
 import { consume, Producer } from '../../src/client/index.ts'
 import { send, startHarness } from './cluster-harness.ts'
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
 import { connectClient, Producer } from '../../src/client/index.ts'
-import { TopicFollower } from '../../src/client/topic-follower.ts'
+import { TopicFollower } from '../../src/client/readers/topic-follower.ts'
 import { FakeCluster } from './fake-cluster.ts'
 
 async function start() {

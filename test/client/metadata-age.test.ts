@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { increasePartitions } from '../../src/client/admin.ts'
+import { increasePartitions } from '../../src/client/admin/admin.ts'
 import { Producer } from '../../src/client/index.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
 import { clientOf, passing } from '../support/broker-client.ts'

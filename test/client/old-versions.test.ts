@@ -5,7 +5,7 @@ import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { committedOffsets, consume, Consumer, describeGroup } from '../../src/client/index.ts'
 import { Link, Producer } from '../../src/client/index.ts'
-import { createTopics } from '../../src/client/admin.ts'
+import { createTopics } from '../../src/client/admin/admin.ts'
 import { Peer } from '../../src/net/peer.ts'
 import { send, startHarness } from './cluster-harness.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { murmur2, partitionOfKey } from '../../src/client/partitioner.ts'
-import { produce } from '../../src/client/produce.ts'
-import { Producer } from '../../src/client/producer.ts'
+import { murmur2, partitionOfKey } from '../../src/client/producer/partitioner.ts'
+import { produce } from '../../src/client/producer/produce.ts'
+import { Producer } from '../../src/client/producer/producer.ts'
 import { startKafka } from '../../src/testing/index.ts'
 import { closeAll, connect } from '../testing/hazards/clients.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ProducerBatch } from '../../src/client/producer-batch.ts'
+import { ProducerBatch } from '../../src/client/producer/producer-batch.ts'
 
 const delivered = () => undefined
 const RECORD = { timestamp: 0, key: null, value: null, headers: [] }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
 import { Consumer, partitionOfKey, Producer, type RecordBuffer } from '../../src/client/index.ts'
-import type { RecordView } from '../../src/client/record-view.ts'
+import type { RecordView } from '../../src/client/records/record-view.ts'
 import { recordsOf } from '../support/broker-client.ts'
 import { send, startHarness } from './cluster-harness.ts'
 

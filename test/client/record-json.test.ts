@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Writer } from '../../protocol/wire/writer.ts'
-import { parseRecordJson, writeRecordJson } from '../../src/client/record-json.ts'
+import { parseRecordJson, writeRecordJson } from '../../src/client/records/record-json.ts'
 
 /** The small slab makes the writer grow in the middle of a field. */
 function formatRecordJson(record): string {

@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest'
 import { ZERO_UUID } from '../../base/uuid.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { consume, Producer } from '../../src/client/index.ts'
-import { KnownTopics } from '../../src/client/known-topics.ts'
+import { KnownTopics } from '../../src/client/fetch/known-topics.ts'
 import { ManualClock } from '../broker/machine/manual-clock.ts'
 import { send, startHarness } from './cluster-harness.ts'
 

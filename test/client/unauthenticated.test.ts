@@ -1,6 +1,6 @@
 // Tests a client without credentials on a SASL listener, which closes each of its connections.
 import { expect, test } from 'vitest'
-import { listGroups } from '../../src/client/admin.ts'
+import { listGroups } from '../../src/client/admin/admin.ts'
 import { systemClock } from '../../base/clock.ts'
 import { Client } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'

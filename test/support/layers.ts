@@ -51,7 +51,7 @@ export const LAYERS: Record<string, readonly string[]> = {
     'src/diagnostics/consumers',
     'LOW',
     'src/telemetry',
-    'src/client/partitioner.ts',
+    'src/client/producer/partitioner.ts',
     'src/broker/controller',
     'src/broker/handlers/dispatch/observer.ts',
   ],
@@ -165,7 +165,7 @@ export const LAYERS: Record<string, readonly string[]> = {
   'src/addons/record-files': [
     'base',
     'protocol',
-    'src/client/record-json.ts',
+    'src/client/records/record-json.ts',
     'base/nearest.ts',
     'src/addons/registry',
   ],

@@ -3,7 +3,7 @@
 // the page.
 import type { Finding } from '../../telemetry/finding.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
-import type { ResetTarget } from '../../client/reset-target.ts'
+import type { ResetTarget } from '../../client/admin/reset-target.ts'
 import type {
   ListedFinding,
   ListedRejection as ClientRejection,

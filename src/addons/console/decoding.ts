@@ -10,7 +10,7 @@ import {
 } from '../../../protocol/state/coordinator-content.ts'
 import type { CoordinatorRecords } from '../../../protocol/state/coordinator-record.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
-import { json } from '../../client/record-json.ts'
+import { json } from '../../client/records/record-json.ts'
 import { RegistryError } from '../registry/serde/index.ts'
 import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
 import type { Decoded, Decoders } from './contract.ts'

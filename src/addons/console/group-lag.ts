@@ -7,7 +7,7 @@ import {
   type TopicMetadata,
   topicOffsets,
 } from '../../client/index.ts'
-import { countReadable } from '../../client/readable-records.ts'
+import { countReadable } from '../../client/admin/readable-records.ts'
 import { MAX_COUNTED_BYTES, MAX_COUNTED_LAG } from '../../telemetry/lag.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { GroupLag, GroupOffset, BlockingTransaction } from './contract.ts'

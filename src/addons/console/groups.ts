@@ -1,5 +1,5 @@
 // Lists and describes groups of all types: their members, assignments and lag.
-import { listGroups, listTransactions } from '../../client/admin.ts'
+import { listGroups, listTransactions } from '../../client/admin/admin.ts'
 import { type Client, type DescribedMember, groupTypeOf } from '../../client/index.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
 import type { ClusterSession } from './cluster-session.ts'

@@ -1,7 +1,7 @@
 // Parses an import file with the reader that seeds and `samsa produce` use. The page writes the
 // returned records in separate requests.
-import { describeTopicConfigs } from '../../client/configs.ts'
-import { timestampRetentionMs } from '../../client/retention.ts'
+import { describeTopicConfigs } from '../../client/admin/configs.ts'
+import { timestampRetentionMs } from '../../client/admin/retention.ts'
 import { columnsNotice, type Warn } from '../record-files/entry.ts'
 import { negativeTimeMessage, ImportFormatError, withoutLine } from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'

@@ -6,7 +6,7 @@
 // transactions are left out while a broker is at fault. A missing topic is listed only while a
 // client keeps asking one broker for it. If a corrected client uses another broker, its error is
 // hidden only while it is connected.
-import type { DescribedTransaction } from '../../client/admin.ts'
+import type { DescribedTransaction } from '../../client/admin/admin.ts'
 import type { TopicMetadata } from '../../client/index.ts'
 import type { ClientsReport, Rejection } from '../../telemetry/report.ts'
 import { adviceFor } from '../../telemetry/advice.ts'

@@ -13,7 +13,7 @@ import {
   type PlacedRecord,
   readMerged,
 } from '../../client/index.ts'
-import type { ConsumedRecord } from '../../client/record-view.ts'
+import type { ConsumedRecord } from '../../client/records/record-view.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type {
   LiveLine,

@@ -2,14 +2,14 @@
 // of each partition. The reset request then contains exactly those offsets, so the result always
 // matches the preview.
 import { errors } from '../../../protocol/errors.ts'
-import { deleteGroup } from '../../client/admin.ts'
+import { deleteGroup } from '../../client/admin/admin.ts'
 import {
   commitOffsets,
   describeForReset,
   alterShareGroupOffsets,
   targetOffsets,
 } from '../../client/index.ts'
-import { TopicRequests } from '../../client/topic-requests.ts'
+import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { OffsetChange, CommitResetRequest, ResetPlan, ResetRequest } from './contract.ts'
 import { fetchPositions } from './group-positions.ts'
@@ -17,7 +17,7 @@ import { requireGroup, type ListedGroup } from './groups.ts'
 import { partitionsOf, readablePartitions, noLeaderError } from './leaders.ts'
 import { mapOf } from './records.ts'
 import { ConsoleError, kafkaFailure } from './errors.ts'
-import { shiftWarning } from '../../client/share-offsets.ts'
+import { shiftWarning } from '../../client/admin/share-offsets.ts'
 
 export async function planReset(
   session: ClusterSession,

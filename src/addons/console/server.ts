@@ -18,7 +18,7 @@ import { type Calls, isChange, MUTATING_CALLS } from './contract.ts'
 import { exportRecords } from './export.ts'
 import { METRICS_TYPE, metricsText } from './metrics.ts'
 import { ConsoleError, errorMessageOf, rethrowForChange, statusOf } from './errors.ts'
-import { otherClusterProblem } from '../../client/advertised.ts'
+import { otherClusterProblem } from '../../client/connection/advertised.ts'
 
 const FILES: Readonly<Record<string, string>> = {
   'index.html': 'text/html; charset=utf-8',

@@ -2,7 +2,7 @@
 import { formatCount, plural } from '../../../base/number-text.ts'
 import { CONFIG_SOURCE, RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { type DescribedConfigs, describeConfigs } from '../../client/configs.ts'
+import { type DescribedConfigs, describeConfigs } from '../../client/admin/configs.ts'
 import {
   type Client,
   EARLIEST,

@@ -1,7 +1,7 @@
 // Describes and changes the settings of nodes and topics, including the source of each value.
 import { CONFIG_SOURCE, RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { alterConfigs, describeConfigs } from '../../client/configs.ts'
+import { alterConfigs, describeConfigs } from '../../client/admin/configs.ts'
 import { topicKeys } from '../../config/keys/topic.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { Setting, SettingChange, SettingsOf, SettingSource, TopicKey } from './contract.ts'

@@ -3,7 +3,7 @@
 // periodically, and leaves its group if it exceeds max.poll.interval.ms. LabConsumer handles
 // joining and fetching.
 import type { Client } from '../../client/client.ts'
-import type { ConsumedRecord } from '../../client/consume.ts'
+import type { ConsumedRecord } from '../../client/readers/consume.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { type Action, type PollSettings, DEFAULT_POLL_SETTINGS } from './acts.ts'
 import { type ConsumerState, LabConsumer } from '../../simulation/clients/consumer-client.ts'

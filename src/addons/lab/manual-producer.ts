@@ -1,7 +1,7 @@
 // The producer for the records that the user types. It tracks each record in the `writes` table,
 // and lingers briefly so that records written at the same time share a batch.
 import type { Client } from '../../client/client.ts'
-import { Producer, type ProducerRecord } from '../../client/producer.ts'
+import { Producer, type ProducerRecord } from '../../client/producer/producer.ts'
 import type { Action } from './acts.ts'
 import { reasonOf } from './write-errors.ts'
 import { type TableStore, UNREACHED, type WriteRow } from './tables.ts'

@@ -1,6 +1,6 @@
 // Tracks how one group processes the records of one topic. Kafka knows only the committed offset,
 // so it cannot tell which records were processed twice or skipped.
-import type { ConsumedRecord } from '../../client/consume.ts'
+import type { ConsumedRecord } from '../../client/readers/consume.ts'
 import { matchesWrite } from './loss.ts'
 import { textOf } from './record-rows.ts'
 import type { TableStore, WorkRow } from './tables.ts'

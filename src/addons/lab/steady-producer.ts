@@ -2,7 +2,7 @@
 // hot key. The records of each key are numbered to make their order visible.
 import type { Alarm } from '../../../base/clock.ts'
 import type { Client } from '../../client/client.ts'
-import { Producer } from '../../client/producer.ts'
+import { Producer } from '../../client/producer/producer.ts'
 import type { Action } from './acts.ts'
 import type { ClientRow } from './tables.ts'
 

@@ -1,7 +1,7 @@
 // A transactional producer that the user controls step by step: begin, write, commit or abort.
 import type { Client } from '../../client/client.ts'
-import type { DeliveryCallback, ProducerRecord } from '../../client/producer.ts'
-import { TransactionalProducer } from '../../client/transactional-producer.ts'
+import type { DeliveryCallback, ProducerRecord } from '../../client/producer/producer.ts'
+import { TransactionalProducer } from '../../client/producer/transactional-producer.ts'
 import { phrase } from './language.ts'
 
 /** The longest timeout that brokers allow by default, so the learner has time to read. */

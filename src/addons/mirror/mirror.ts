@@ -4,7 +4,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { MirrorTarget } from '../../broker/embedded/mirror-target.ts'
-import { Notifier } from '../../client/notifier.ts'
+import { Notifier } from '../../client/connection/notifier.ts'
 import type { Client, ClusterMetadata } from '../../client/client.ts'
 import { isRetriableError } from '../../client/errors.ts'
 import { StartFailure } from '../../../base/start-failure.ts'

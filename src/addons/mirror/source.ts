@@ -10,10 +10,10 @@ import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { type ListedGroup, listGroups } from '../../client/admin.ts'
+import { type ListedGroup, listGroups } from '../../client/admin/admin.ts'
 import type { Client, ClusterMetadata, TopicMetadata } from '../../client/client.ts'
-import { describeTopicConfigs, type DescribedConfigs } from '../../client/configs.ts'
-import { type FetchPosition, sendFetch } from '../../client/fetch-request.ts'
+import { describeTopicConfigs, type DescribedConfigs } from '../../client/admin/configs.ts'
+import { type FetchPosition, sendFetch } from '../../client/fetch/fetch-request.ts'
 import { byTopic, formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 
 export interface SourcePartition extends TopicPartition {

@@ -1,6 +1,10 @@
 // A record as a file describes it, before a schema has encoded its key and value.
 import type { RecordHeader } from '../../../protocol/records/index.ts'
-import { isRecordJsonError, type ParsedField, parseRecordJson } from '../../client/record-json.ts'
+import {
+  isRecordJsonError,
+  type ParsedField,
+  parseRecordJson,
+} from '../../client/records/record-json.ts'
 import { type Entry, orError, type Part } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
 import { withStandardMember } from './loose-members.ts'

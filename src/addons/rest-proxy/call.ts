@@ -1,7 +1,7 @@
 // The context that each proxy route receives, and the Kafka lookups shared by API v2 and v3.
 import { errors } from '../../../protocol/errors.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
-import { EARLIEST, LATEST, listOffsets } from '../../client/consume.ts'
+import { EARLIEST, LATEST, listOffsets } from '../../client/readers/consume.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { RestError, type RestRequest, type ServedResponse } from '../../net/rest/exchange.ts'
 import type { Instances } from './instances.ts'

@@ -6,7 +6,7 @@ import {
   type ConfigChange,
   describeConfigs,
   type DescribedConfigs,
-} from '../../client/configs.ts'
+} from '../../client/admin/configs.ts'
 import { byText } from './call.ts'
 import { check } from './errors.ts'
 

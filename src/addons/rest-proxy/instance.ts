@@ -7,10 +7,14 @@
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
 import type { Client } from '../../client/client.ts'
-import { type ConsumedRecord, type StartingPoint, startingOffsets } from '../../client/consume.ts'
-import { Consumer, type TopicPartitionOffset } from '../../client/consumer.ts'
+import {
+  type ConsumedRecord,
+  type StartingPoint,
+  startingOffsets,
+} from '../../client/readers/consume.ts'
+import { Consumer, type TopicPartitionOffset } from '../../client/consumer/consumer.ts'
 import { asError } from '../../client/errors.ts'
-import type { PolledPartition } from '../../client/fetcher.ts'
+import type { PolledPartition } from '../../client/fetch/fetcher.ts'
 import { formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 import { schemaHeader } from '../registry/serde/wire.ts'
 import { RestError } from '../../net/rest/exchange.ts'

@@ -3,7 +3,7 @@
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { hasCode } from '../../client/errors.ts'
-import { Producer, type ProducerRecord } from '../../client/producer.ts'
+import { Producer, type ProducerRecord } from '../../client/producer/producer.ts'
 import { RestError } from '../../net/rest/exchange.ts'
 import { isTopicName, reject } from './call.ts'
 import { toRestError, KAFKA_RETRIABLE } from './errors.ts'

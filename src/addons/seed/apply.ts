@@ -2,13 +2,17 @@
 import { getOrCreate } from '../../../base/maps.ts'
 import type { Random } from '../../../base/random.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { Coordinator } from '../../client/admin.ts'
+import { Coordinator } from '../../client/admin/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { hasCode } from '../../client/errors.ts'
-import { commitOffsetsAndMetadata, committedOffsets, NO_EPOCH } from '../../client/group-offsets.ts'
-import type { OffsetAndMetadata } from '../../client/group-offsets.ts'
-import type { TopicSize } from '../../client/topic-batches.ts'
-import { TopicRequests } from '../../client/topic-requests.ts'
+import {
+  commitOffsetsAndMetadata,
+  committedOffsets,
+  NO_EPOCH,
+} from '../../client/admin/group-offsets.ts'
+import type { OffsetAndMetadata } from '../../client/admin/group-offsets.ts'
+import type { TopicSize } from '../../client/admin/topic-batches.ts'
+import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import { createAcls, createMissingUsers } from './access.ts'

@@ -1,7 +1,7 @@
 // Reads the configuration of a running broker.
 import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import type { Client } from '../../client/client.ts'
-import { describeConfigs } from '../../client/configs.ts'
+import { describeConfigs } from '../../client/admin/configs.ts'
 
 /**
  * Returns one broker's values of `keys` (null: all keys). The map is empty if this client

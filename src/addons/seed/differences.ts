@@ -1,6 +1,6 @@
 // Warns if a topic that already exists differs from its declaration in a seed folder.
 import type { Logger } from '../../../base/logger.ts'
-import type { TopicRequests } from '../../client/topic-requests.ts'
+import type { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { hasLostRecords } from './retention.ts'
 import { reloadAdvice, type SeedTopic } from './seed.ts'
 import { hasOtherSeedRecords } from './topic-writer.ts'

@@ -1,7 +1,7 @@
 // Runs a step of seeding for all topics, concurrently within each batch of topics.
 import { pushAll } from '../../../base/arrays.ts'
 import type { Logger } from '../../../base/logger.ts'
-import { finishAll, topicBatches, type TopicSize } from '../../client/topic-batches.ts'
+import { finishAll, topicBatches, type TopicSize } from '../../client/admin/topic-batches.ts'
 
 /**
  * Returns the results, and logs the warnings, in the order of the topics. If a topic fails, the

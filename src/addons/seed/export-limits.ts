@@ -1,7 +1,7 @@
 // Raises the limits of an exported topic, so that a broker with default settings accepts its
 // records. The source may have had higher broker-wide limits, or may have compressed the records.
 import { buildBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/index.ts'
-import type { ConsumedRecord } from '../../client/consume.ts'
+import type { ConsumedRecord } from '../../client/readers/consume.ts'
 import { topicKey } from '../../config/keys/index.ts'
 import { maxSizeOf } from './partitioning.ts'
 import { NO_TIME_LIMIT } from './seed.ts'

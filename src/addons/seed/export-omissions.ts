@@ -1,6 +1,6 @@
 // Reports the records that a seed cannot hold.
 import { StartFailure } from '../../../base/start-failure.ts'
-import type { ConsumedRecord } from '../../client/consume.ts'
+import type { ConsumedRecord } from '../../client/readers/consume.ts'
 import { maxSizeOf } from './partitioning.ts'
 
 type Warn = (message: string) => void

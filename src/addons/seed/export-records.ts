@@ -3,8 +3,8 @@
 // A record with a schema is written as encoded data if JSON would lose a part of it. A schema ID in
 // a header moves to the start of the key or value.
 import { Writer } from '../../../protocol/wire/writer.ts'
-import type { ConsumedRecord } from '../../client/consume.ts'
-import { type DecodedField, writeRecordJson } from '../../client/record-json.ts'
+import type { ConsumedRecord } from '../../client/readers/consume.ts'
+import { type DecodedField, writeRecordJson } from '../../client/records/record-json.ts'
 import type { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
 import { SCHEMA_HEADERS, schemaHeader, schemaKeyOf } from '../registry/serde/wire.ts'
 import type { SchemaExport } from './export-schemas.ts'

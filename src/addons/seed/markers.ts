@@ -4,7 +4,7 @@
 // therefore replicates it, and removes it with the topic. The group exists only until all
 // topics are complete. This is a stored format: see test/release/README.md.
 import { errors } from '../../../protocol/errors.ts'
-import { Coordinator, COORDINATOR_ERRORS, deleteGroup } from '../../client/admin.ts'
+import { Coordinator, COORDINATOR_ERRORS, deleteGroup } from '../../client/admin/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import {
@@ -13,8 +13,8 @@ import {
   type GroupWithCoordinator,
   NO_EPOCH,
   fetchStableOffsets,
-} from '../../client/group-offsets.ts'
-import { merging } from '../../client/topic-batches.ts'
+} from '../../client/admin/group-offsets.ts'
+import { merging } from '../../client/admin/topic-batches.ts'
 import { withRetries } from './retry.ts'
 
 export const MARKER_GROUP = '_samsa-seeding'

@@ -1,6 +1,6 @@
 // The queue of unprocessed records of one partition. Only the first record is deserialized, because
 // its timestamp determines which queue the task processes next.
-import { RecordView } from '../../client/record-view.ts'
+import { RecordView } from '../../client/records/record-view.ts'
 import { type BinarySerde, binarySerdeOf } from './binary-serde.ts'
 import { timestampOf } from './callback-results.ts'
 import type { AnyRecord, Headers } from './record.ts'

@@ -3,7 +3,7 @@
 import { accelerator } from '../../../base/accelerator.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { layersOnDisk } from '../../broker/lifecycle/stored-layers.ts'
-import type { DescribedConfigs } from '../../client/configs.ts'
+import type { DescribedConfigs } from '../../client/admin/configs.ts'
 import { type BrokerKeyName, brokerKey, brokerKeyNames } from '../../config/keys/index.ts'
 import { effectiveText } from '../../config/layers.ts'
 import { loadConfig } from '../../config/load.ts'

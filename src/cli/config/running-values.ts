@@ -2,7 +2,7 @@
 import { StartFailure } from '../../../base/start-failure.ts'
 import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { describeConfigs, type DescribedConfigs } from '../../client/configs.ts'
+import { describeConfigs, type DescribedConfigs } from '../../client/admin/configs.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
 import { withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'

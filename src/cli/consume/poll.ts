@@ -2,8 +2,8 @@
 // of partitions that may grow.
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { findGroup } from '../../client/admin.ts'
-import { startingOffsets } from '../../client/consume.ts'
+import { findGroup } from '../../client/admin/admin.ts'
+import { startingOffsets } from '../../client/readers/consume.ts'
 import {
   Consumer,
   type ConsumerOptions,
@@ -13,7 +13,7 @@ import {
   type StartingPoint,
   type TopicPartition,
 } from '../../client/index.ts'
-import { byLeader } from '../../client/leaders.ts'
+import { byLeader } from '../../client/connection/leaders.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { formatTopicPartition, numbersByTopic } from '../../client/topic-partition.ts'
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'

@@ -1,7 +1,7 @@
 // Prints the records of `samsa consume` as text or JSON, and counts them for --max.
 import { Writer } from '../../../protocol/wire/writer.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
-import { writeRecordJson } from '../../client/record-json.ts'
+import { writeRecordJson } from '../../client/records/record-json.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { RecordReader, ShownRecord } from '../shared/record-schemas.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'

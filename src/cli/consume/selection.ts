@@ -1,6 +1,6 @@
 // Selects the topics and partitions that `samsa consume` reads, by name or by regular expression.
 import { Backoff } from '../../../base/retry.ts'
-import { startingOffsets } from '../../client/consume.ts'
+import { startingOffsets } from '../../client/readers/consume.ts'
 import type { Client } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'

@@ -1,6 +1,6 @@
 // Decides where `samsa consume` starts to read in each partition.
 import { Codecs } from '../../../protocol/records/index.ts'
-import { startingOffsets } from '../../client/consume.ts'
+import { startingOffsets } from '../../client/readers/consume.ts'
 import { type Client, consume, type StartingPoint } from '../../client/index.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'

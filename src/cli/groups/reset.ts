@@ -9,9 +9,9 @@ import {
   type ResetTarget,
   targetOffsets,
 } from '../../client/index.ts'
-import { mapInBatches } from '../../client/topic-batches.ts'
+import { mapInBatches } from '../../client/admin/topic-batches.ts'
 import { byTopic } from '../../client/topic-partition.ts'
-import { TopicRequests } from '../../client/topic-requests.ts'
+import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { splitList } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -20,7 +20,7 @@ import { unknownPartition, unknownTopic } from '../shared/connection.ts'
 import { integerOption, timeOption } from '../shared/option-values.ts'
 import { type GroupReport, reportGroup, unknownGroup } from './report.ts'
 import { KafkaError } from '../../client/errors.ts'
-import { shiftWarning } from '../../client/share-offsets.ts'
+import { shiftWarning } from '../../client/admin/share-offsets.ts'
 import { notice } from '../shared/notice.ts'
 
 interface ResetOptions {

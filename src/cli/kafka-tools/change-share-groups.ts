@@ -1,7 +1,7 @@
 // Implements kafka-share-groups --delete, --delete-offsets and --reset-offsets.
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { defaultMessage, errors } from '../../../protocol/errors.ts'
-import { sendToGroupCoordinator, type ListedGroup } from '../../client/admin.ts'
+import { sendToGroupCoordinator, type ListedGroup } from '../../client/admin/admin.ts'
 import {
   type Client,
   describeForReset,

@@ -1,8 +1,8 @@
 // Translates the properties of Java's producer and consumer into options of Samsa's client.
 import { randomBelow } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { RANGE, ROUND_ROBIN } from '../../client/assignor.ts'
-import { type GroupMemberOptions, SESSION_TIMEOUT_MS } from '../../client/group-member.ts'
+import { RANGE, ROUND_ROBIN } from '../../client/consumer/assignor.ts'
+import { type GroupMemberOptions, SESSION_TIMEOUT_MS } from '../../client/consumer/group-member.ts'
 import type { Client, ConsumerOptions, ProducerOptions } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'

@@ -11,7 +11,7 @@ import {
   RESOURCE_TOPIC,
 } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { alterConfigs, describeConfigs, type DescribedConfigs } from '../../client/configs.ts'
+import { alterConfigs, describeConfigs, type DescribedConfigs } from '../../client/admin/configs.ts'
 import { parseProperties } from '../../../base/properties.ts'
 import type { Client } from '../../client/index.ts'
 import { type CommandContext, readText } from '../shared/context.ts'

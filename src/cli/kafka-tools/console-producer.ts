@@ -5,7 +5,7 @@
 // it at once. Unlike Apache Kafka's, it sends bytes that are not valid UTF-8 unchanged.
 import { COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
 import { Producer, type ProducerRecord } from '../../client/index.ts'
-import { deliver, type ProduceResult } from '../../client/produce.ts'
+import { deliver, type ProduceResult } from '../../client/producer/produce.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { Lines } from '../shared/lines.ts'
 import { sendInput } from '../shared/send-input.ts'

@@ -1,7 +1,7 @@
 // Implements kafka-delete-records, which deletes the records before a given offset in each
 // partition.
 import { errors } from '../../../protocol/errors.ts'
-import { type Deletion, deleteRecordsAt } from '../../client/delete-all-records.ts'
+import { type Deletion, deleteRecordsAt } from '../../client/admin/delete-all-records.ts'
 import type { Client } from '../../client/index.ts'
 import { formatTopicPartition } from '../../client/topic-partition.ts'
 import type { CommandContext } from '../shared/context.ts'

@@ -2,7 +2,7 @@
 // groups, in the same tables as Apache Kafka's tool.
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { sendToGroupCoordinator } from '../../client/admin.ts'
+import { sendToGroupCoordinator } from '../../client/admin/admin.ts'
 import {
   type Client,
   coordinatorOf,

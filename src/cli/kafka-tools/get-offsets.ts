@@ -2,8 +2,8 @@
 // offset at a given time.
 import { ownValue } from '../../../base/own-value.ts'
 import type { TopicMetadata } from '../../client/index.ts'
-import { mapInBatches } from '../../client/topic-batches.ts'
-import { TopicRequests } from '../../client/topic-requests.ts'
+import { mapInBatches } from '../../client/admin/topic-batches.ts'
+import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'

@@ -5,7 +5,7 @@
 // at startup, every three seconds and on exit, and reconnect after a broker's restart.
 import { randomUuid } from '../../../base/uuid.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import type { GroupMemberOptions } from '../../client/group-member.ts'
+import type { GroupMemberOptions } from '../../client/consumer/group-member.ts'
 import {
   type Client,
   type ConsumedRecord,

@@ -1,7 +1,7 @@
 // Explains on a terminal where the console producer differs from the one that a tutorial describes.
 import { errors } from '../../../protocol/errors.ts'
 import { type Client, hasCode } from '../../client/index.ts'
-import type { ProduceResult } from '../../client/produce.ts'
+import type { ProduceResult } from '../../client/producer/produce.ts'
 import { LAYOUT_VARIABLE } from '../../config/kafka-layout.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { notice } from '../shared/notice.ts'

@@ -4,7 +4,7 @@ import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-part
 import { ListPartitionReassignments } from '../../../protocol/api/46-list-partition-reassignments.ts'
 import { RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { alterConfigs } from '../../client/configs.ts'
+import { alterConfigs } from '../../client/admin/configs.ts'
 import type { Client } from '../../client/index.ts'
 import { placeReplicas } from '../../broker/controller/placement.ts'
 import { byTopic, type TopicPartition } from '../../client/topic-partition.ts'

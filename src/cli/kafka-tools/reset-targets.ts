@@ -9,8 +9,8 @@ import {
   type TargetOffset,
   targetOffsets,
 } from '../../client/index.ts'
-import { mapInBatches } from '../../client/topic-batches.ts'
-import { TopicRequests } from '../../client/topic-requests.ts'
+import { mapInBatches } from '../../client/admin/topic-batches.ts'
+import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { durationMs } from '../../../base/duration.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { javaError, JavaFailure } from './java-error.ts'

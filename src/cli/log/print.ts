@@ -4,7 +4,7 @@ import { startOf } from '../../../base/printable.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
 
-export { json, jsonBytes } from '../../client/record-json.ts'
+export { json, jsonBytes } from '../../client/records/record-json.ts'
 
 const CHUNK_CHARACTERS = 64 * 1024
 const MAX_TEXT_LENGTH = 200

@@ -2,7 +2,7 @@
 // comes first, then the schema that a dump has recorded, and then the subject TOPIC-value.
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import type { RecordCodec, RegistryClient } from '../../addons/registry/serde/index.ts'
-import type { ParsedField } from '../../client/record-json.ts'
+import type { ParsedField } from '../../client/records/record-json.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { isSchemaError, type SchemaWriters, schemaWriters } from '../shared/record-schemas.ts'
 

@@ -10,7 +10,11 @@ import { SCHEMA_HEADERS } from '../../addons/registry/serde/wire.ts'
 import { encodeJson, type FileRecord } from '../../addons/record-files/file-record.ts'
 import { likelyForm } from '../../addons/record-files/own-format.ts'
 import type { ProducerRecord } from '../../client/index.ts'
-import { isRecordJsonError, type ParsedField, parseRecordJson } from '../../client/record-json.ts'
+import {
+  isRecordJsonError,
+  type ParsedField,
+  parseRecordJson,
+} from '../../client/records/record-json.ts'
 import { parseSignedTime, TIME_FORMS } from '../shared/option-values.ts'
 import { isSchemaError } from '../shared/record-schemas.ts'
 import type { ReadRecord } from './deferred-records.ts'

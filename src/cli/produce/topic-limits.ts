@@ -4,7 +4,7 @@ import { type CompressionType, RECORD_BATCH_OVERHEAD } from '../../../protocol/r
 import { innerArrayAdvice } from '../../addons/record-files/inner-array.ts'
 import { brokerConfigOf } from '../../addons/seed/broker-config.ts'
 import { type Client, ClientError, KafkaError, type ProducerRecord } from '../../client/index.ts'
-import { describeTopicConfigs } from '../../client/configs.ts'
+import { describeTopicConfigs } from '../../client/admin/configs.ts'
 import { PeerError } from '../../net/peer.ts'
 
 /** A limit that is unknown is Infinity. */

@@ -8,8 +8,8 @@ import {
 } from '../../addons/seed/retention.ts'
 import type { Seed, SeedTopic } from '../../addons/seed/seed.ts'
 import { type Client, EARLIEST, LATEST } from '../../client/index.ts'
-import { finishAll, topicBatches } from '../../client/topic-batches.ts'
-import { TopicRequests } from '../../client/topic-requests.ts'
+import { finishAll, topicBatches } from '../../client/admin/topic-batches.ts'
+import { TopicRequests } from '../../client/admin/topic-requests.ts'
 
 type BrokerConfig = ReadonlyMap<string, string | null>
 

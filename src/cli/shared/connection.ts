@@ -11,7 +11,7 @@ import { splitList } from './arguments.ts'
 import { type BrokerWait, waitForBroker } from './broker-wait.ts'
 import type { CommandContext } from './context.ts'
 import { sandboxAdvice } from '../../net/denied-sockets.ts'
-import { IDENTIFY_TIMEOUT_MS, otherClusterProblem } from '../../client/advertised.ts'
+import { IDENTIFY_TIMEOUT_MS, otherClusterProblem } from '../../client/connection/advertised.ts'
 
 export const CONNECTION_OPTIONS = {
   'bootstrap-server': {

@@ -1,8 +1,8 @@
 // Asks the broker of `samsa start` for a report, over its Kafka port (src/telemetry/inquiry.ts).
 import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { advertisedProblem, otherClusterProblem } from '../../client/advertised.ts'
-import { describeConfigs } from '../../client/configs.ts'
+import { advertisedProblem, otherClusterProblem } from '../../client/connection/advertised.ts'
+import { describeConfigs } from '../../client/admin/configs.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import type { FlowReport, NotWatched } from '../../telemetry/flow.ts'

@@ -4,7 +4,7 @@
 import { printableLines } from '../../../base/printable.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { ConsumedRecord, ProducerRecord } from '../../client/index.ts'
-import type { DecodedField } from '../../client/record-json.ts'
+import type { DecodedField } from '../../client/records/record-json.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { RecordCodec, RecordType, RegistryClient } from '../../addons/registry/serde/index.ts'
 import { schemaHeader, schemaKeyOf } from '../../addons/registry/serde/wire.ts'

@@ -10,7 +10,7 @@ import {
   type DescribedTransaction,
   describeTransaction,
   listTransactions,
-} from '../../client/admin.ts'
+} from '../../client/admin/admin.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { checkActionOptions } from '../shared/action-options.ts'

@@ -1,9 +1,9 @@
 // A simulated consumer application, built on Samsa's own Consumer. It joins a group and either
 // processes and commits records itself, or passes them to a poll loop that does its own commits.
 import type { Client } from '../../client/client.ts'
-import type { ConsumedRecord } from '../../client/consume.ts'
-import { Consumer } from '../../client/consumer.ts'
-import { committedOffsets } from '../../client/group-offsets.ts'
+import type { ConsumedRecord } from '../../client/readers/consume.ts'
+import { Consumer } from '../../client/consumer/consumer.ts'
+import { committedOffsets } from '../../client/admin/group-offsets.ts'
 import { formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 import { codecs } from './batches.ts'
 import type { Seek } from './seek-result.ts'

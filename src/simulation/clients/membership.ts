@@ -3,8 +3,8 @@
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
-import { coordinatorOf } from '../../client/admin.ts'
-import { isMembershipLost, JOINING, LEAVING } from '../../client/member-epochs.ts'
+import { coordinatorOf } from '../../client/admin/admin.ts'
+import { isMembershipLost, JOINING, LEAVING } from '../../client/consumer/member-epochs.ts'
 
 const RETRY_MS = 300
 

@@ -5,7 +5,7 @@ import { ShareAcknowledge } from '../../../protocol/api/79-share-acknowledge.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { KafkaError } from '../../client/errors.ts'
-import type { Link } from '../../client/link.ts'
+import type { Link } from '../../client/connection/link.ts'
 import { batchesIn } from './batches.ts'
 
 /** Kafka's acknowledgement type codes. `gap` means that there was no record at the offset. */

@@ -4,7 +4,7 @@
 import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../../client/client.ts'
-import { JOINING, LEAVING } from '../../client/member-epochs.ts'
+import { JOINING, LEAVING } from '../../client/consumer/member-epochs.ts'
 import { Membership } from './membership.ts'
 
 type Heartbeat = RequestOf<typeof StreamsGroupHeartbeat>

@@ -4,7 +4,7 @@ import { usageFailure } from '../../../base/start-failure.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from '../../addons/mqtt/own-topics.ts'
 import { isInternalTopic } from '../../broker/handlers/metadata/internal-topics.ts'
 import type { Client } from '../../client/client.ts'
-import { EARLIEST, LATEST, listOffsets } from '../../client/consume.ts'
+import { EARLIEST, LATEST, listOffsets } from '../../client/readers/consume.ts'
 import { imageOf, type StartedCluster } from './started.ts'
 
 /** Rejects if the data directory has more than the seed, unless a program has reset it before. */

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { membersOf, memberText } from '../../../base/exact-json.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
-import { PARTITIONERS } from '../../client/partitioner.ts'
+import { PARTITIONERS } from '../../client/producer/partitioner.ts'
 import { isPairList } from '../arguments/arguments.ts'
 import {
   type Content,

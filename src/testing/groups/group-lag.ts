@@ -2,16 +2,20 @@
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
-import { coordinatorOf } from '../../client/admin.ts'
+import { coordinatorOf } from '../../client/admin/admin.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
-import { consume, EARLIEST, LATEST } from '../../client/consume.ts'
-import { type DescribedGroup, describeGroup, describeGroups } from '../../client/describe-groups.ts'
-import { committedOffsets } from '../../client/group-offsets.ts'
-import { listShareGroupOffsets } from '../../client/share-offsets.ts'
-import { countReadable, type UnreadRange } from '../../client/readable-records.ts'
-import { mapInBatches } from '../../client/topic-batches.ts'
+import { consume, EARLIEST, LATEST } from '../../client/readers/consume.ts'
+import {
+  type DescribedGroup,
+  describeGroup,
+  describeGroups,
+} from '../../client/admin/describe-groups.ts'
+import { committedOffsets } from '../../client/admin/group-offsets.ts'
+import { listShareGroupOffsets } from '../../client/admin/share-offsets.ts'
+import { countReadable, type UnreadRange } from '../../client/admin/readable-records.ts'
+import { mapInBatches } from '../../client/admin/topic-batches.ts'
 import { formatTopicPartition } from '../../client/topic-partition.ts'
-import { TopicRequests } from '../../client/topic-requests.ts'
+import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import type { ConsumerPositions } from '../clients/consumer-positions.ts'
 import type { GroupMembers } from '../clients/group-members.ts'
 import type { KafkaRecord } from '../records/record.ts'

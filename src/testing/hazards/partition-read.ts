@@ -14,7 +14,7 @@ import {
 import { batchWith } from '../../../protocol/records/rewrite.ts'
 import type { RecordParts } from '../../../protocol/wire/part.ts'
 import type { FileRegion } from '../../../storage/segment/file-region.ts'
-import { type AbortedTransaction, createAbortedFilter } from '../../client/aborted.ts'
+import { type AbortedTransaction, createAbortedFilter } from '../../client/fetch/aborted.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { GroupMember } from '../clients/group-members.ts'
 import { isKafkaGo } from '../../net/client-software.ts'

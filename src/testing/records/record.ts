@@ -3,9 +3,9 @@
 // `produce` sends an ArrayBuffer as bytes, a Map as a JSON object and a Set as a JSON array.
 import { isMap, tagOf } from '../../../base/built-in-types.ts'
 import { parseExact } from '../../../base/exact-json.ts'
-import type { ConsumedRecord } from '../../client/consume.ts'
-import type { Partitioner } from '../../client/partitioner.ts'
-import type { OutgoingRecord } from '../../client/produce.ts'
+import type { ConsumedRecord } from '../../client/readers/consume.ts'
+import type { Partitioner } from '../../client/producer/partitioner.ts'
+import type { OutgoingRecord } from '../../client/producer/produce.ts'
 
 export const PARTS = ['key', 'value'] as const
 export type RecordPart = (typeof PARTS)[number]

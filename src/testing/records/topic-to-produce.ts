@@ -3,7 +3,7 @@
 import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
-import { describeConfigs } from '../../client/configs.ts'
+import { describeConfigs } from '../../client/admin/configs.ts'
 import { KafkaError } from '../../client/errors.ts'
 
 const KEY = 'auto.create.topics.enable'

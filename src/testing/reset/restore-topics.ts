@@ -9,7 +9,7 @@ import {
   createTopics as sendCreateTopics,
   deleteTopics,
   type NewTopic,
-} from '../../client/admin.ts'
+} from '../../client/admin/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { imageOf, runningInternals, type StartedCluster } from '../brokers/started.ts'

@@ -3,7 +3,7 @@
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from '../../addons/mqtt/own-topics.ts'
 import { connectClient } from '../../client/client.ts'
-import { describeTopicConfigs } from '../../client/configs.ts'
+import { describeTopicConfigs } from '../../client/admin/configs.ts'
 import type { TopicDeclaration } from '../arguments/start-options.ts'
 import { isInternalTopic } from '../../broker/handlers/metadata/internal-topics.ts'
 import { runningInternals, type StartedCluster } from '../brokers/started.ts'

@@ -3,7 +3,7 @@
 import { isError } from '../../../base/built-in-types.ts'
 import { getOrCreate } from '../../../base/maps.ts'
 import { schemaHeader, type SchemaKey, schemaKeyOf } from '../../addons/registry/serde/wire.ts'
-import type { ConsumedRecord } from '../../client/consume.ts'
+import type { ConsumedRecord } from '../../client/readers/consume.ts'
 import type { StartedCluster } from '../brokers/started.ts'
 import {
   type Decoding,

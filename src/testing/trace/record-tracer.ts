@@ -16,7 +16,7 @@ import {
   type RecordContent,
 } from '../../addons/trace/events.ts'
 import { type ArrivedRequest, responseTo } from '../../broker/handlers/dispatch/interceptor.ts'
-import { type AbortedTransaction, createAbortedFilter } from '../../client/aborted.ts'
+import { type AbortedTransaction, createAbortedFilter } from '../../client/fetch/aborted.ts'
 import { joinedBytes, MAX_DECOMPRESSED_BYTES } from '../hazards/partition-read.ts'
 import {
   type ResponseListener,

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
 import { commitOffsets, ConsumerProtocolMember, GroupMember } from '../../../src/client/index.ts'
-import { coordinatorOf } from '../../../src/client/admin.ts'
+import { coordinatorOf } from '../../../src/client/admin/admin.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
 

@@ -7,7 +7,7 @@ import {
   partitionProblems,
   restartNotices,
 } from '../../../src/addons/console/problems.ts'
-import { createTopics } from '../../../src/client/admin.ts'
+import { createTopics } from '../../../src/client/admin/admin.ts'
 import { commitOffsets, GroupMember } from '../../../src/client/index.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
 import { createTopic } from '../../support/requests.ts'

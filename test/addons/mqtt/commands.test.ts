@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
-import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin/admin.ts'
 import { produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { MAX_QUEUED_BYTES } from '../../../src/addons/mqtt/limits.ts'
 import { passing, until } from '../../support/broker-client.ts'

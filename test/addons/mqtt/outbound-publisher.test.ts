@@ -1,6 +1,6 @@
 // Tests publishing Kafka records to an external MQTT broker.
 import { describe, expect, test } from 'vitest'
-import { deleteTopics, increasePartitions } from '../../../src/client/admin.ts'
+import { deleteTopics, increasePartitions } from '../../../src/client/admin/admin.ts'
 import { committedOffsets, produce } from '../../../src/client/index.ts'
 import { startBridge } from '../../../src/addons/mqtt/bridge/bridge.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'

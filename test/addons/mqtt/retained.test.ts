@@ -1,7 +1,7 @@
 // Retained messages on Samsa's own port agree with what live subscribers get.
 import { describe, expect, test } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
-import { createTopics, deleteTopics } from '../../../src/client/admin.ts'
+import { createTopics, deleteTopics } from '../../../src/client/admin/admin.ts'
 import { produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { passing, until } from '../../support/broker-client.ts'
 import { recordsFrom, start } from './own-port.ts'

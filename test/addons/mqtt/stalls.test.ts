@@ -1,6 +1,6 @@
 // Tests the stalls of a bridge that bridge-random.test.ts does not cause.
 import { expect, test } from 'vitest'
-import { TransactionalProducer } from '../../../src/client/transactional-producer.ts'
+import { TransactionalProducer } from '../../../src/client/producer/transactional-producer.ts'
 import { prepareBridge } from './faulty-bridge.ts'
 import { sampleOf } from '../../support/sample.ts'
 import { fullTest } from '../../support/full-test.ts'

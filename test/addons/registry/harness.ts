@@ -2,7 +2,7 @@
 // broker, and `onKafka` can start several that share a topic.
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { createTopics } from '../../../src/client/admin.ts'
+import { createTopics } from '../../../src/client/admin/admin.ts'
 import { Client, consume, produce } from '../../../src/client/index.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import type { Network, Socket } from '../../../src/net/network.ts'

@@ -1,6 +1,6 @@
 // The registry logs why it cannot use Kafka.
 import { expect, test } from 'vitest'
-import { deleteTopics } from '../../../src/client/admin.ts'
+import { deleteTopics } from '../../../src/client/admin/admin.ts'
 import { ClientError } from '../../../src/client/index.ts'
 import { passed, played } from '../../net/rest/played.ts'
 import { failRequests } from '../../support/failing-requests.ts'

@@ -1,7 +1,11 @@
 import { array, assert, integer, nat, property, record } from 'fast-check'
 import kafkajs from 'kafkajs'
 import { expect, test } from 'vitest'
-import { assignmentBytes, subscriberOf, subscriptionBytes } from '../../../src/client/assignor.ts'
+import {
+  assignmentBytes,
+  subscriberOf,
+  subscriptionBytes,
+} from '../../../src/client/consumer/assignor.ts'
 import {
   assignStandbys,
   assignTasks,

@@ -8,7 +8,7 @@ import {
   TimeWindows,
 } from '../../../src/addons/streams/index.ts'
 import { OPERATIONS, RESOURCE_TYPES } from '../../../src/broker/controller/authorizer.ts'
-import { describeTopicConfigs } from '../../../src/client/configs.ts'
+import { describeTopicConfigs } from '../../../src/client/admin/configs.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
 import { GUARANTEES, text } from './stage.ts'
 import { DAY_MS, HOUR_MS, timed, type VirtualStage, virtualStage } from './virtual-stage.ts'

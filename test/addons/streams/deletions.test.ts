@@ -1,6 +1,6 @@
 // Tests topics that are deleted or recreated while an application is running.
 import { describe, expect, test, vi } from 'vitest'
-import { deleteTopics } from '../../../src/client/admin.ts'
+import { deleteTopics } from '../../../src/client/admin/admin.ts'
 import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { TopicWatch } from '../../../src/addons/streams/runtime/topic-watch.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'

@@ -1,7 +1,7 @@
 // Tests joins, windows and patterns in cases that a test driver cannot cover: multiple partitions
 // and restarts.
 import { expect, test, vi } from 'vitest'
-import { deleteTopics } from '../../../src/client/admin.ts'
+import { deleteTopics } from '../../../src/client/admin/admin.ts'
 import {
   JoinWindows,
   Serdes,

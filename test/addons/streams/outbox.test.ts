@@ -1,7 +1,7 @@
 // Which changes of a store reach its changelog.
 import { expect, test } from 'vitest'
 import { Outbox } from '../../../src/addons/streams/runtime/outbox.ts'
-import { RecordBuffer } from '../../../src/client/record-buffer.ts'
+import { RecordBuffer } from '../../../src/client/producer/record-buffer.ts'
 
 /** Returns a function that logs each "key=value" and returns the records of the flush. */
 function start() {

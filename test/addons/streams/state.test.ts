@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { deleteTopics, findGroup } from '../../../src/client/admin.ts'
+import { deleteTopics, findGroup } from '../../../src/client/admin/admin.ts'
 import {
   KafkaStreams,
   keyValueStoreBuilder,

@@ -8,7 +8,7 @@ import {
   StreamsBuilder,
 } from '../../../src/addons/streams/index.ts'
 import { NETWORK } from '../../../src/addons/streams/options.ts'
-import { Coordinator } from '../../../src/client/admin.ts'
+import { Coordinator } from '../../../src/client/admin/admin.ts'
 import {
   committedOffsetsAndMetadata,
   consume,
@@ -18,7 +18,7 @@ import {
   produce,
   topicOffsets,
 } from '../../../src/client/index.ts'
-import { alterTopicConfigs } from '../../../src/client/configs.ts'
+import { alterTopicConfigs } from '../../../src/client/admin/configs.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
 import { NodeNetwork } from '../../../src/simulation/simulated-network.ts'
 import { startHarness } from '../../client/cluster-harness.ts'

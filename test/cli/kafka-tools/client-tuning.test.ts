@@ -8,7 +8,7 @@ import {
 } from '../../../src/cli/kafka-tools/console-consumer.ts'
 import { parseToolOptions } from '../../../src/cli/kafka-tools/options.ts'
 import { withCommandConfig } from '../../../src/cli/shared/command-config.ts'
-import { ROUND_ROBIN } from '../../../src/client/assignor.ts'
+import { ROUND_ROBIN } from '../../../src/client/consumer/assignor.ts'
 import { fetchBatches } from '../../../src/client/index.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'

@@ -2,7 +2,7 @@
 // All other results must arrive. `--brokers=HOST:PORT` uses an existing, empty cluster.
 import path from 'node:path'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { createTopics } from '../../../src/client/admin.ts'
+import { createTopics } from '../../../src/client/admin/admin.ts'
 import { type Client, consume, produce } from '../../../src/client/index.ts'
 import { reached } from '../../support/until.ts'
 import { Child } from './child.ts'

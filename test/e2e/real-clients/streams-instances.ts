@@ -5,7 +5,7 @@ import path from 'node:path'
 import { systemClock } from '../../../base/clock.ts'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { createTopics } from '../../../src/client/admin.ts'
+import { createTopics } from '../../../src/client/admin/admin.ts'
 import {
   type Client,
   connectClient,

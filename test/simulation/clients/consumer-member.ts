@@ -3,7 +3,11 @@
 // last report may have been lost.
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { JOINING, LEAVING, LEAVING_TEMPORARILY } from '../../../src/client/member-epochs.ts'
+import {
+  JOINING,
+  LEAVING,
+  LEAVING_TEMPORARILY,
+} from '../../../src/client/consumer/member-epochs.ts'
 import { REBALANCE_TIMEOUT_MS, type MemberSession } from './member-session.ts'
 import { HEARTBEAT_MS } from '../../../src/simulation/simulation-settings.ts'
 

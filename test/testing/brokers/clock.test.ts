@@ -13,7 +13,7 @@ import {
 import { systemClock } from '../../../base/clock.ts'
 import { buildBatch } from '../../../protocol/records/index.ts'
 import { Client } from '../../../src/client/index.ts'
-import { TopicRequests } from '../../../src/client/topic-requests.ts'
+import { TopicRequests } from '../../../src/client/admin/topic-requests.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 

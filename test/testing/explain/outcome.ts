@@ -1,7 +1,7 @@
 // Reads what really happened to the records of a plan, so that the judge need not trust the message.
 import { Codecs } from '../../../protocol/records/index.ts'
 import type { Client } from '../../../src/client/client.ts'
-import { consume } from '../../../src/client/consume.ts'
+import { consume } from '../../../src/client/readers/consume.ts'
 import { DROPPED_KEY, type Outcome, type Plan, type StoredRecord } from './planted.ts'
 
 export async function outcomeOf(

@@ -4,7 +4,7 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/index.ts'
 import { LATEST, listOffsets, produce, TransactionalProducer } from '../../../src/client/index.ts'
-import { TopicRequests } from '../../../src/client/topic-requests.ts'
+import { TopicRequests } from '../../../src/client/admin/topic-requests.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { codecs } from '../../support/batches.ts'
 import {

@@ -6,9 +6,9 @@
 import {
   committedOffsetsAndMetadata,
   type OffsetAndMetadata,
-} from '../../../client/group-offsets.ts'
+} from '../../../client/admin/group-offsets.ts'
 import { type Client, LATEST } from '../../../client/index.ts'
-import { topicOffsets } from '../../../client/topic-offsets.ts'
+import { topicOffsets } from '../../../client/admin/topic-offsets.ts'
 import type { OutwardRoute } from '../outward-routes.ts'
 import { patternOf, type Route } from '../routes.ts'
 

@@ -5,7 +5,7 @@
 import type { Alarm } from '../../../../base/clock.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { Codecs } from '../../../../protocol/records/index.ts'
-import { Notifier } from '../../../client/notifier.ts'
+import { Notifier } from '../../../client/connection/notifier.ts'
 import { asError } from '../../../client/errors.ts'
 import {
   type Client,
@@ -18,7 +18,7 @@ import {
 } from '../../../client/index.ts'
 import type { TopicMetadata, TopicPartition, TopicPartitionOffset } from '../../../client/index.ts'
 import { formatTopicPartition, numbersByTopic } from '../../../client/topic-partition.ts'
-import { topicOffsets } from '../../../client/topic-offsets.ts'
+import { topicOffsets } from '../../../client/admin/topic-offsets.ts'
 import type { EchoFilter } from './echo-filter.ts'
 import { BEGINNING } from './route-positions.ts'
 import { PoisonMessageDetector, QUIET_MS } from './poison-message-detector.ts'

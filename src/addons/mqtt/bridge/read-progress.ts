@@ -1,6 +1,6 @@
 // Follows how far the bridge has read the topics of its outbound routes. It registers a wait for
 // each partition, and warns about records that a route will never publish.
-import type { FetchStatus } from '../../../client/fetch-state.ts'
+import type { FetchStatus } from '../../../client/fetch/fetch-state.ts'
 import type {
   Client,
   Consumer,
@@ -12,7 +12,7 @@ import { printedCommand } from '../../../client/printed-command.ts'
 import { formatTopicPartition } from '../../../client/topic-partition.ts'
 import { type Cause, causeOf } from '../stall-causes.ts'
 import type { Stalls, Wait } from '../stalls.ts'
-import { TopicTracker } from '../../../client/topic-tracker.ts'
+import { TopicTracker } from '../../../client/connection/topic-tracker.ts'
 import { type BridgeRun, readCommit } from './commit-metadata.ts'
 import type { GroupGuard } from './group-guard.ts'
 import type { RoutePositions } from './route-positions.ts'

@@ -4,8 +4,8 @@
 // for more than one sweep.
 import { errors } from '../../../../protocol/errors.ts'
 import { Codecs } from '../../../../protocol/records/index.ts'
-import { CompletedFetch } from '../../../client/completed-fetch.ts'
-import { NO_EPOCH } from '../../../client/group-offsets.ts'
+import { CompletedFetch } from '../../../client/fetch/completed-fetch.ts'
+import { NO_EPOCH } from '../../../client/admin/group-offsets.ts'
 import type { Client, ConsumedRecord } from '../../../client/index.ts'
 import { fetchBatches } from '../../../client/index.ts'
 import type { FeedPartition, Subscriber } from './inbox.ts'

@@ -1,5 +1,5 @@
 // The API v2 routes for brokers, topics, partitions and producing records.
-import type { ProducerRecord } from '../../../client/producer.ts'
+import type { ProducerRecord } from '../../../client/producer/producer.ts'
 import { json, RestError, type ServedResponse } from '../../../net/rest/exchange.ts'
 import type { Call, PartitionMetadata, Routes } from '../call.ts'
 import { requirePartition, requireTopic, offsetRange, reject } from '../call.ts'

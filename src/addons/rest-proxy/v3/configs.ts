@@ -1,6 +1,6 @@
 // The API v3 routes for topic configurations, broker configurations and cluster-wide broker
 // defaults.
-import type { ConfigChange } from '../../../client/configs.ts'
+import type { ConfigChange } from '../../../client/admin/configs.ts'
 import { json, type ServedResponse } from '../../../net/rest/exchange.ts'
 import { isTopicName, NO_CONTENT, reject, type Route } from '../call.ts'
 import type { Config, ConfigOwner } from '../configs.ts'

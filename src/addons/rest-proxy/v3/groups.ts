@@ -1,16 +1,16 @@
 // The API v3 routes for consumer groups, their members, assignments and lag.
 import { errors } from '../../../../protocol/errors.ts'
-import { listGroups } from '../../../client/admin.ts'
-import { LAST_STABLE } from '../../../client/consume.ts'
-import type { DescribedGroup, DescribedMember } from '../../../client/describe-groups.ts'
+import { listGroups } from '../../../client/admin/admin.ts'
+import { LAST_STABLE } from '../../../client/readers/consume.ts'
+import type { DescribedGroup, DescribedMember } from '../../../client/admin/describe-groups.ts'
 import {
   describeConsumerGroup,
   describeGroups,
   groupTypeOf,
-} from '../../../client/describe-groups.ts'
+} from '../../../client/admin/describe-groups.ts'
 import { hasCode } from '../../../client/errors.ts'
-import { committedOffsets } from '../../../client/group-offsets.ts'
-import { topicOffsets } from '../../../client/topic-offsets.ts'
+import { committedOffsets } from '../../../client/admin/group-offsets.ts'
+import { topicOffsets } from '../../../client/admin/topic-offsets.ts'
 import { formatTopicPartition, type TopicPartition } from '../../../client/topic-partition.ts'
 import { json, type ServedResponse } from '../../../net/rest/exchange.ts'
 import { byText, reject } from '../call.ts'

@@ -2,7 +2,7 @@
 // records carry event times, so a broker would delete the open windows of old events. Kafka Streams
 // and Samsa up to 0.10.0 create these topics with cleanup.policy=compact,delete.
 import { errors } from '../../../../protocol/errors.ts'
-import { alterTopicConfigs, describeTopicConfigs } from '../../../client/configs.ts'
+import { alterTopicConfigs, describeTopicConfigs } from '../../../client/admin/configs.ts'
 import { type Client, isRetriableError, KafkaError } from '../../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 import { describeTime } from '../failure-policy.ts'

@@ -11,8 +11,8 @@ import {
   type StreamsTask,
   type StreamsTopology,
 } from '../../../client/index.ts'
-import { leaveGroup } from '../../../client/group-member.ts'
-import { LEAVING } from '../../../client/member-epochs.ts'
+import { leaveGroup } from '../../../client/consumer/group-member.ts'
+import { LEAVING } from '../../../client/consumer/member-epochs.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { Topology } from '../topology.ts'
 import { type LocalState, taskAssignor } from './assignor.ts'

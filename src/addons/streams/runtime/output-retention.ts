@@ -7,7 +7,7 @@ import type { Clock } from '../../../../base/clock.ts'
 import type { Warnings } from '../../../../base/warnings.ts'
 import type { Client } from '../../../client/index.ts'
 import { printedCommand } from '../../../client/printed-command.ts'
-import { timestampRetentionMs } from '../../../client/retention.ts'
+import { timestampRetentionMs } from '../../../client/admin/retention.ts'
 import { describeTime } from '../failure-policy.ts'
 import type { Names } from './plan.ts'
 

@@ -16,7 +16,7 @@ import {
   type MarkedRecord,
   markOf,
   wasEmptied,
-} from '../../../client/topic-tracker.ts'
+} from '../../../client/connection/topic-tracker.ts'
 import { StreamsError } from '../errors.ts'
 import { type Disk, DiskEntries, removeEntries } from '../state/disk/disk-entries.ts'
 import { PageCache } from '../state/disk/page.ts'

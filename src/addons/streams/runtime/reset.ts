@@ -1,7 +1,7 @@
 // Deletes what an application has stored, so that its next run processes the input from the start.
 import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { deleteGroup, deleteTopics, findGroup } from '../../../client/admin.ts'
+import { deleteGroup, deleteTopics, findGroup } from '../../../client/admin/admin.ts'
 import {
   type Client,
   committedOffsetsAndMetadata,

@@ -3,7 +3,7 @@
 // would produce results that no remaining record accounts for.
 import { errors } from '../../../../protocol/errors.ts'
 import { type Client, KafkaError } from '../../../client/index.ts'
-import { TopicTracker } from '../../../client/topic-tracker.ts'
+import { TopicTracker } from '../../../client/connection/topic-tracker.ts'
 import { StreamsError } from '../errors.ts'
 
 /**

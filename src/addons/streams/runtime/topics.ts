@@ -2,7 +2,7 @@
 // internal topics.
 import { DeleteRecords } from '../../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { createTopics } from '../../../client/admin.ts'
+import { createTopics } from '../../../client/admin/admin.ts'
 import { type Client, hasCode, KafkaError } from '../../../client/index.ts'
 import { printedCommand } from '../../../client/printed-command.ts'
 import { StreamsError } from '../errors.ts'

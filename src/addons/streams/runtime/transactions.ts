@@ -3,8 +3,8 @@ import { InitProducerId } from '../../../../protocol/api/22-init-producer-id.ts'
 import { TxnOffsetCommit } from '../../../../protocol/api/28-txn-offset-commit.ts'
 import { RESOURCE_BROKER } from '../../../../protocol/codes.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { createTopics } from '../../../client/admin.ts'
-import { describeConfigs } from '../../../client/configs.ts'
+import { createTopics } from '../../../client/admin/admin.ts'
+import { describeConfigs } from '../../../client/admin/configs.ts'
 import {
   type Client,
   type Consumer,
@@ -14,7 +14,7 @@ import {
   LATEST,
   listOffsets,
 } from '../../../client/index.ts'
-import { TRANSACTION_TIMEOUT_MS } from '../../../client/transactional-producer.ts'
+import { TRANSACTION_TIMEOUT_MS } from '../../../client/producer/transactional-producer.ts'
 import { StreamsError } from '../errors.ts'
 import type { KafkaStreamsOptions } from '../options.ts'
 import type { Topology } from '../topology.ts'

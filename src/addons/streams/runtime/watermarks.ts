@@ -13,7 +13,7 @@
 import { maxOf, minOf } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import { getOrCreate } from '../../../../base/maps.ts'
-import { committedOffsetsAndMetadata } from '../../../client/group-offsets.ts'
+import { committedOffsetsAndMetadata } from '../../../client/admin/group-offsets.ts'
 import { type Client, EARLIEST, LAST_STABLE, LATEST, listOffsets } from '../../../client/index.ts'
 import { hasWindows } from '../stream-time.ts'
 import type { Topology } from '../topology.ts'

@@ -11,7 +11,7 @@ import { ListPartitionReassignments } from '../../../../protocol/api/46-list-par
 import { DescribeQuorum } from '../../../../protocol/api/55-describe-quorum.ts'
 import { METADATA_LOG } from '../../../../protocol/codes.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { describeTopicConfigs } from '../../../client/configs.ts'
+import { describeTopicConfigs } from '../../../client/admin/configs.ts'
 import { type Client, ClientError, connectClient, KafkaError } from '../../../client/index.ts'
 import { formatTopicPartition } from '../../../client/topic-partition.ts'
 import { StartFailure } from '../../../../base/start-failure.ts'

@@ -11,7 +11,7 @@ import { DeleteTopics } from '../../../../protocol/api/20-delete-topics.ts'
 import { DeleteRecords } from '../../../../protocol/api/21-delete-records.ts'
 import { applySeed } from '../../../../src/addons/seed/apply.ts'
 import { StreamsBuilder } from '../../../../src/addons/streams/index.ts'
-import { deleteGroup, increasePartitions } from '../../../../src/client/admin.ts'
+import { deleteGroup, increasePartitions } from '../../../../src/client/admin/admin.ts'
 import {
   commitOffsets,
   committedOffsets,
@@ -19,7 +19,7 @@ import {
   produce,
   topicOffsets,
 } from '../../../../src/client/index.ts'
-import { partitionOfKey } from '../../../../src/client/partitioner.ts'
+import { partitionOfKey } from '../../../../src/client/producer/partitioner.ts'
 import { newTopic } from '../../../support/requests.ts'
 import { seedsOf } from '../../../support/seeds.ts'
 import { exportFiles, load } from '../../seed/harness.ts'

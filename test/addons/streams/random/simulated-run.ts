@@ -7,7 +7,7 @@ import { Outbox } from '../../../../src/addons/streams/runtime/outbox.ts'
 import { atLeastOnce } from '../../../../src/addons/streams/runtime/output-writers.ts'
 import { RecordCounts } from '../../../../src/addons/streams/record-counts.ts'
 import { Task } from '../../../../src/addons/streams/task.ts'
-import { RecordBuffer } from '../../../../src/client/record-buffer.ts'
+import { RecordBuffer } from '../../../../src/client/producer/record-buffer.ts'
 import type { Scenario } from './scenario.ts'
 
 const CRASH = new Error('crashed')

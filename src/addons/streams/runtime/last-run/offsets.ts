@@ -6,8 +6,8 @@
 // had no offsets, so state counts as evidence only if nothing else can have written it. Offsets
 // that were deleted for only some partitions of a topic are not detected.
 import { errors } from '../../../../../protocol/errors.ts'
-import { Coordinator, findGroup } from '../../../../client/admin.ts'
-import { fetchStableOffsets } from '../../../../client/group-offsets.ts'
+import { Coordinator, findGroup } from '../../../../client/admin/admin.ts'
+import { fetchStableOffsets } from '../../../../client/admin/group-offsets.ts'
 import { hasCode, LATEST, topicOffsets } from '../../../../client/index.ts'
 import { checksumOf, parseMetadata } from '../commit-metadata.ts'
 import { findRecord } from '../evidence.ts'

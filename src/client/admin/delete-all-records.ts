@@ -1,0 +1,85 @@
+// Deletes the oldest records of partitions, or empties topics. New records continue from the
+// current end offsets. Topics share their requests, because a broker writes a checkpoint of all its
+// partitions for each one.
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Client, TopicMetadata } from '../client.ts'
+import { byTopic, formatTopicPartition, type TopicPartition } from '../topic-partition.ts'
+
+/** In DeleteRecords, this offset stands for the high watermark. */
+const TO_HIGH_WATERMARK = -1
+
+export interface Deletion extends TopicPartition {
+  /** The records before this offset are deleted. */
+  readonly offset: number
+}
+
+export interface DeletionResult {
+  readonly errorCode: number
+  readonly lowWatermark: number
+}
+
+export interface FailedDeletion {
+  readonly partition: number
+  readonly errorCode: number
+}
+
+/** Like `emptyTopics`, for one topic. Rejects with KafkaError if the topic does not exist. */
+export async function deleteAllRecords(
+  client: Client,
+  name: string,
+): Promise<FailedDeletion | undefined> {
+  return (await emptyTopics(client, [await client.topic(name)])).get(name)
+}
+
+/**
+ * Returns the first partition that failed, by topic. Nothing is deleted from a topic if one of its
+ * partitions has no leader. After a failure on one leader, the topic's other leaders are not asked.
+ */
+export async function emptyTopics(
+  client: Client,
+  topics: readonly TopicMetadata[],
+): Promise<Map<string, FailedDeletion>> {
+  const failures = new Map<string, FailedDeletion>()
+  const deletions: (Deletion & { readonly to: number })[] = []
+  for (const { name, partitions } of topics) {
+    const topic = name!
+    for (const { partitionIndex: partition, leaderId: to } of partitions) {
+      if (to >= 0) deletions.push({ topic, partition, to, offset: TO_HIGH_WATERMARK })
+      else if (!failures.has(topic))
+        failures.set(topic, { partition, errorCode: errors.LEADER_NOT_AVAILABLE })
+    }
+  }
+  for (const [to, led] of Map.groupBy(deletions, (one) => one.to)) {
+    const open = led.filter(({ topic }) => !failures.has(topic))
+    for (const [index, { errorCode }] of (await deleteRecordsAt(client, to, open)).entries()) {
+      const { topic, partition } = open[index]!
+      if (errorCode !== errors.NONE && !failures.has(topic))
+        failures.set(topic, { partition, errorCode })
+    }
+  }
+  return failures
+}
+
+/** Sends one request to the leader `to`, and returns the results in the order of `deletions`. */
+export async function deleteRecordsAt(
+  client: Client,
+  to: number,
+  deletions: readonly Deletion[],
+): Promise<DeletionResult[]> {
+  if (deletions.length === 0) return []
+  const distinct = new Map(deletions.map((one) => [formatTopicPartition(one), one]))
+  const topics = Array.from(byTopic([...distinct.values()]), ([name, ofTopic]) => ({
+    name,
+    partitions: ofTopic.map(({ partition, offset }) => ({ partitionIndex: partition, offset })),
+  }))
+  const draft = { topics, timeoutMs: client.requestTimeoutMs }
+  const response = await client.send(DeleteRecords, draft, { to })
+  const results = new Map<string, DeletionResult>()
+  for (const { name: topic, partitions } of response.topics) {
+    for (const result of partitions)
+      results.set(formatTopicPartition({ topic, partition: result.partitionIndex }), result)
+  }
+  const missing = { errorCode: errors.UNKNOWN_SERVER_ERROR, lowWatermark: -1 }
+  return deletions.map((one) => results.get(formatTopicPartition(one)) ?? missing)
+}

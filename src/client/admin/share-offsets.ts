@@ -1,0 +1,104 @@
+// Reads and resets the offsets of share groups. Their members acknowledge records individually, so
+// instead of a committed offset each partition has a start offset, before which all records are
+// finished.
+import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
+import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-group-offsets.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { sendToGroupCoordinator } from './admin.ts'
+import type { Client } from '../client.ts'
+import { KafkaError } from '../errors.ts'
+import type { GroupOffsets } from './group-offsets.ts'
+
+export interface SharePartitionOffset {
+  readonly start: number
+  /**
+   * The number of records that are not yet acknowledged or archived, or null if the broker does not
+   * report it.
+   */
+  readonly lag: number | null
+}
+
+/**
+ * Returns the start offset and lag by group, topic and partition. `to` must be the coordinator of
+ * the groups. Partitions that the group has not read yet have no start offset and are omitted.
+ */
+export async function listShareGroupOffsets(
+  client: Client,
+  groupIds: readonly string[],
+  to: number,
+): Promise<Map<string, Map<string, Map<number, SharePartitionOffset>>>> {
+  const requested = groupIds.map((groupId) => ({ groupId, topics: null }))
+  const { groups } = await client.send(DescribeShareGroupOffsets, { groups: requested }, { to })
+  return new Map(
+    groups
+      .filter(({ errorCode }) => errorCode === errors.NONE)
+      .map(({ groupId, topics }) => [
+        groupId,
+        new Map(topics.map(({ topicName, partitions }) => [topicName, offsetsIn(partitions)])),
+      ]),
+  )
+}
+
+interface DescribedPartition {
+  readonly partitionIndex: number
+  readonly errorCode: number
+  readonly startOffset: number
+  readonly lag: number
+}
+
+function offsetsIn(partitions: readonly DescribedPartition[]): Map<number, SharePartitionOffset> {
+  const known = partitions.filter(({ errorCode, startOffset }) => {
+    return errorCode === errors.NONE && startOffset >= 0
+  })
+  return new Map(
+    known.map(({ partitionIndex, startOffset, lag }) => {
+      return [partitionIndex, { start: startOffset, lag: lag < 0 ? null : lag }]
+    }),
+  )
+}
+
+/**
+ * Sets the start offsets of a share group, which must have no members. Rejects with KafkaError,
+ * PeerError or ClientError.
+ */
+export async function alterShareGroupOffsets(
+  client: Client,
+  groupId: string,
+  offsets: GroupOffsets,
+): Promise<void> {
+  const topics = Array.from(offsets, ([topicName, partitions]) => ({
+    topicName,
+    partitions: Array.from(partitions, ([partitionIndex, startOffset]) => {
+      return { partitionIndex, startOffset }
+    }),
+  }))
+  const response = await sendToGroupCoordinator(client, groupId, {
+    send: (to) => client.send(AlterShareGroupOffsets, { groupId, topics }, { to }),
+    errorOf: ({ errorCode }) => errorCode,
+  })
+  const rejected = [response, ...response.responses.flatMap(({ partitions }) => partitions)].find(
+    ({ errorCode }) => errorCode !== errors.NONE,
+  )
+  if (rejected === undefined) return
+  throw new KafkaError(
+    rejected.errorCode,
+    rejected.errorMessage ?? `Failed to set the start offsets of group ${groupId}`,
+  )
+}
+
+/**
+ * Returns a warning if records after the start offset of a share group are finished. The broker
+ * does not say which ones, so a shift that skipped them by their count could skip unfinished ones.
+ */
+export function shiftWarning(
+  { start, lag }: SharePartitionOffset,
+  end: number,
+  by: number,
+): string | undefined {
+  if (lag === null || end - lag <= start) return undefined
+  return (
+    `The shift counts from the stored start offset ${start}. The lag suggests that the group has ` +
+    `finished ${end - lag - start} of the records from there on, and a reset can repeat them. ` +
+    `If it finished them in order, reset to offset ${Math.max(0, end - lag + by)} instead.`
+  )
+}
