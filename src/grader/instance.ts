@@ -4,6 +4,7 @@ import process from 'node:process'
 import { isError } from '../../base/built-in-types.ts'
 import { printable, startOf } from '../../base/printable.ts'
 import type { Environment } from '../config/environment.ts'
+import { withKind } from '../../base/failure-kind.ts'
 import { usageFailure } from '../../base/start-failure.ts'
 import { hasSignals, signalTo } from '../platform/signals.ts'
 import { commandSpawner } from '../platform/spawn.ts'
@@ -51,7 +52,8 @@ export class Instance {
     } catch (error) {
       if (!isError(error)) throw error
       const why = 'code' in error && error.code === 'ENOENT' ? 'command not found' : error.message
-      throw usageFailure(`Cannot run ${command[0]}: ${why}.${commandAdvice(command)}`)
+      const message = `Cannot run ${command[0]}: ${why}.${commandAdvice(command)}`
+      throw withKind({ name: 'program-not-started' }, usageFailure(message))
     }
   }
 

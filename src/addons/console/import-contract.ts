@@ -1,5 +1,6 @@
 // The types of the console's HTTP API for parsing an import file, which the page uploads in chunks.
 import type { RecordDraft } from '../record-files/content.ts'
+import type { ImportFormatError } from '../record-files/fields.ts'
 import type { RecordForm } from '../record-files/form.ts'
 
 export interface ImportFile {
@@ -37,6 +38,7 @@ export interface ParsedImport {
     readonly fix: RecordForm | undefined
     /** A second possible reading of an ambiguous file. */
     readonly otherFix?: RecordForm | undefined
+    readonly problem?: ImportFormatError['problem']
   }
 }
 

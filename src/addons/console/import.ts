@@ -3,7 +3,7 @@
 import { describeTopicConfigs } from '../../client/admin/configs.ts'
 import { timestampRetentionMs } from '../../client/admin/retention.ts'
 import { columnsNotice, type Warn } from '../record-files/entry.ts'
-import { negativeTimeMessage, ImportFormatError, withoutLine } from '../record-files/fields.ts'
+import { negativeTimeMessage, ImportFormatError } from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'
 import { parseForm } from '../record-files/form.ts'
 import { fileReader, type ReadOptions } from '../record-files/record-file.ts'
@@ -105,9 +105,9 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
       return { records, notices: notices.splice(0), hasMore: entries !== undefined }
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
-      const { line, fix, otherFix } = error
-      const message = (line === undefined ? '' : `Line ${line}: `) + withoutLine(error.message)
-      return { records: [], notices, hasMore: false, failure: { message, fix, otherFix } }
+      const { line, fix, otherFix, problem } = error
+      const message = (line === undefined ? '' : `Line ${line}: `) + error.withoutLine
+      return { records: [], notices, hasMore: false, failure: { message, fix, otherFix, problem } }
     }
   }
 }

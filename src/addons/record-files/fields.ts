@@ -1,6 +1,7 @@
 // Parses the record fields that JSON and CSV imports have in common. Ambiguous values are rejected
 // instead of guessed.
 import { isObject } from '../../../base/built-in-types.ts'
+import type { RecordProblem } from '../../client/records/record-json.ts'
 import type { Content, RecordDraft } from './content.ts'
 import type { RecordForm } from './form.ts'
 import { parseExact, textOfExact } from '../../../base/exact-json.ts'
@@ -14,12 +15,21 @@ export class ImportFormatError extends Error {
   readonly fix: RecordForm | undefined
   /** The options for the second reading of an ambiguous file. */
   readonly otherFix: RecordForm | undefined
+  /** Why a JSON item is not a record. */
+  readonly problem: RecordProblem | undefined = undefined
+  /** The message without its line number, for callers that print the line in front. */
+  readonly withoutLine: string = this.message
 
   constructor(message: string, line?: number, fix?: RecordForm, otherFix?: RecordForm) {
     super(message)
     this.otherFix = otherFix
     this.fix = fix
     this.line = line
+  }
+
+  /** Returns a copy with the given fields replaced. */
+  with(fields: Partial<Pick<this, 'fix' | 'problem' | 'withoutLine'>>): ImportFormatError {
+    return Object.assign(new ImportFormatError(this.message), this, fields)
   }
 }
 
@@ -49,7 +59,8 @@ export function withLineNumber<Result>(line: number, read: () => Result): Result
     return read()
   } catch (error) {
     if (!(error instanceof ImportFormatError)) throw error
-    throw formatErrorAt(line, error.message, error.fix, error.otherFix)
+    const { message, fix, otherFix, problem } = error
+    throw formatErrorAt(line, message, fix, otherFix).with({ problem })
   }
 }
 
@@ -59,12 +70,9 @@ export function formatErrorAt(
   fix?: RecordForm,
   otherFix?: RecordForm,
 ): ImportFormatError {
-  return new ImportFormatError(`Invalid record on line ${line}: ${why}.`, line, fix, otherFix)
-}
-
-/** Removes the line number from a message, for callers that print it in front. */
-export function withoutLine(message: string): string {
-  return message.replace(/(?<=^Invalid record) on line \d+/, '')
+  const message = `Invalid record on line ${line}: ${why}.`
+  const withoutLine = `Invalid record: ${why}.`
+  return new ImportFormatError(message, line, fix, otherFix).with({ withoutLine })
 }
 
 export function jsonIn(text: string, what: string): unknown {

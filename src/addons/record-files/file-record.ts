@@ -41,7 +41,7 @@ export function recordOfJson(
     if (!isRecordJsonError(error)) throw error
     const rewritten = isLoose ? withStandardMember(text, error.field) : text
     if (rewritten !== text) return recordOfJson(rewritten, line, true)
-    return new ImportFormatError(error.message, line)
+    return new ImportFormatError(error.message, line).with({ problem: error.problem })
   }
 }
 

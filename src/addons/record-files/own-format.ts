@@ -1,6 +1,7 @@
 // Parses Samsa's own record format, in JSON or CSV. If a file is in another format, the error names
 // the options that would read it.
 import { closestMatch } from '../../../base/nearest.ts'
+import type { RecordProblem } from '../../client/records/record-json.ts'
 import { type CsvHead, csvRecords } from './csv.ts'
 import { downloadEntry, extraFieldsNotice, isDownload } from './downloads.ts'
 import { dumpToolOf, objectIn, rpkEntry } from './dumps.ts'
@@ -42,14 +43,16 @@ export function ownJsonReader(
     // Dumps come first, because they also list their headers, but read base64 differently.
     const loose = recordOfJson(text, line, true)
     if (!(loose instanceof ImportFormatError)) return loose
-    const fix = wasFirst ? likelyForm(text, loose.message) : undefined
-    return fix === undefined ? loose : new ImportFormatError(loose.message, line, fix)
+    return wasFirst ? loose.with({ fix: likelyForm(text, loose.problem) ?? loose.fix }) : loose
   }
 }
 
-/** Returns the form that would read an item which Samsa's own format rejects with `message`. */
-export function likelyForm(text: string, message: string): RecordForm | undefined {
-  if (message.includes('not valid JSON')) {
+/** Returns the form that would read an item which Samsa's own format rejects with `problem`. */
+export function likelyForm(
+  text: string,
+  problem: RecordProblem = 'invalid',
+): RecordForm | undefined {
+  if (problem === 'not-json') {
     if (/^\s*([[{`]|\/[/*])/.test(text)) return undefined
     if (HEADER_ROW.test(text)) return { format: 'table' }
     const keySeparator = /^[^\s|:,;]+(\|\|?|::?(?!\/\/)|\t)/.exec(text)?.[1]
@@ -58,8 +61,7 @@ export function likelyForm(text: string, message: string): RecordForm | undefine
   const tool = dumpToolOf(text) ?? exportFormatOf(text)
   if (tool !== undefined) return { format: tool }
   if (isDownload(Object.keys(objectIn(text)))) return { format: 'records' }
-  const isOtherData = /^(The record has no "value"|Unknown field|Expected an object)/.test(message)
-  return isOtherData ? { format: 'values' } : undefined
+  return problem === 'invalid' ? undefined : { format: 'values' }
 }
 
 /** Creates a parser for the whole text, whose first chunk must contain the header row. */

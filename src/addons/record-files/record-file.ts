@@ -157,10 +157,9 @@ function entryParser(start: FileStart, options: ReadOptions): Parser {
     const wasFirst = isFirst
     isFirst = false
     if (!wasFirst || !(entry instanceof ImportFormatError) || layout.isArray) return entry
-    const fix = entry.message.includes('not valid JSON')
-      ? likelyForm(text, entry.message)
-      : undefined
-    return new ImportFormatError(entry.message, line, fix ?? entry.fix)
+    return entry.problem === 'not-json'
+      ? entry.with({ fix: likelyForm(text, entry.problem) })
+      : entry
   })
 }
 

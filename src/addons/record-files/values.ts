@@ -84,7 +84,7 @@ export function parseItem(text: string): unknown {
     return JSON.parse(text)
   } catch (error) {
     const why = (error as Error).message.replaceAll(/\s+/g, ' ')
-    throw new ImportFormatError(`the text is not valid JSON (${why})`)
+    throw new ImportFormatError(`the text is not valid JSON (${why})`).with({ problem: 'not-json' })
   }
 }
 

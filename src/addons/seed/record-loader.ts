@@ -8,7 +8,6 @@ import {
   ImportFormatError,
   MAX_RECORD_CHARACTERS,
   timestampWarning,
-  withoutLine,
 } from '../record-files/fields.ts'
 import { innerArrayAdvice } from '../record-files/inner-array.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
@@ -148,7 +147,7 @@ export class RecordLoader {
         return isNew ? this.#recordOf(entry, rules) : this.#encodeRecord(entry, rules)
       } catch (error) {
         if (!(error instanceof ImportFormatError)) throw error
-        return item.fail(withoutLine(error.message))
+        return item.fail(error.withoutLine)
       }
     }
     for (let index = 0; index < count; index++) {
@@ -172,7 +171,7 @@ export class RecordLoader {
       return this.#recordOf(entry, rules)
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
-      return item.fail(withoutLine(error.message))
+      return item.fail(error.withoutLine)
     }
   }
 

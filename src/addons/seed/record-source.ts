@@ -1,7 +1,7 @@
 // Reads an item under `records` in seed.yaml that names a file, and reports the file's errors with
 // the lines of seed.yaml that would fix them.
 import { type StartFailure, usageFailure } from '../../../base/start-failure.ts'
-import { type ImportFormatError, withoutLine } from '../record-files/fields.ts'
+import { type ImportFormatError } from '../record-files/fields.ts'
 import {
   FORM_OPTIONS,
   LIST_OPTIONS,
@@ -73,7 +73,7 @@ export function readSource(item: Field, folder: SeedFolder): RecordSource {
 
 export function failureOf(
   { name, file, form, ignoresPartitions }: RecordSource,
-  { message, line, fix, otherFix }: ImportFormatError,
+  { withoutLine, line, fix, otherFix }: ImportFormatError,
 ): StartFailure {
   const place = line === undefined ? file.path : `${file.path}:${line}`
   const advice = [fix, otherFix]
@@ -85,7 +85,7 @@ export function failureOf(
         .map(([option, value]) => `\n        ${option}: ${yamlOf(value)}`)
       return `\n${i === 0 ? INTRODUCTION : 'Or:'}\n    records:\n      - file: ${yamlOf(name)}${lines.join('')}`
     })
-  return usageFailure(`${place}: ${withoutLine(message)}${advice.join('')}`)
+  return usageFailure(`${place}: ${withoutLine}${advice.join('')}`)
 }
 
 const INTRODUCTION = 'If this describes the file, write it in seed.yaml:'

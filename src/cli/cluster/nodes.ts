@@ -4,6 +4,7 @@ import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Query } from '../../telemetry/report.ts'
 import type { Report } from '../process/ipc-queries.ts'
 import type { NodeSignal } from '../../platform/signals.ts'
+import { withKind } from '../../../base/failure-kind.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Warning } from '../../telemetry/finding.ts'
 
@@ -151,8 +152,10 @@ export class ClusterNodes {
     while (node.state === 'starting') await changed(node)
     if (node.state === 'running' || node.state === 'paused') return
     if (this.#isStopping) throw new StartFailure(STOPPING)
-    if (node.state === 'killed') throw new StartFailure(`Node ${id} was killed during startup.`)
-    throw new StartFailure(`Node ${id} did not start: ${node.why}`)
+    const wasKilled = node.state === 'killed'
+    const what = wasKilled ? 'was killed during startup.' : `did not start: ${node.why}`
+    const why = wasKilled ? `it ${what}` : node.why
+    throw withKind({ name: 'node-not-started', why }, new StartFailure(`Node ${id} ${what}`))
   }
 
   #spawn(node: Node): void {

@@ -5,6 +5,7 @@ import type { Clock } from '../../../base/clock.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
+import { kindOf } from '../../../base/failure-kind.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import type { Command } from './control.ts'
 import type { ClusterNodes } from './nodes.ts'
@@ -97,9 +98,8 @@ async function tryStartNode(
     return undefined
   } catch (error) {
     const message = error instanceof StartFailure ? error.message : `${String(error)}.`
-    return (
-      lateness ?? message.replace(`Node ${id} did not start: `, '').replace(`Node ${id} `, 'it ')
-    )
+    const kind = kindOf(error)
+    return lateness ?? (kind?.name === 'node-not-started' ? kind.why : message)
   } finally {
     late.cancel()
   }

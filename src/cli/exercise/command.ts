@@ -233,7 +233,7 @@ async function check(
       ? checkExercise(context, chosen, settings)
       : checkStages(context, chosen.name, stages, { ...settings, ...course })
   const report = await checking.catch((error: unknown) => {
-    const isUnstarted = error instanceof StartFailure && error.message.startsWith('Cannot run ')
+    const isUnstarted = error instanceof StartFailure && error.kind?.name === 'program-not-started'
     throw isUnstarted && elsewhere ? rewrapFailure(error, `${error.message}\n${elsewhere}`) : error
   })
   if (report === undefined) return EXIT_INTERRUPTED

@@ -80,6 +80,16 @@ export class ToolFailure extends Error {
   }
 }
 
+export class UnknownOption extends ToolFailure {
+  /** The option's name without dashes. */
+  readonly option: string
+
+  constructor(option: string) {
+    super(`${option} is not a recognized option`)
+    this.option = option
+  }
+}
+
 /**
  * An error whose message is printed unchanged. Unlike with ToolFailure, no --help hint is appended.
  * By default it is printed on standard error, and the tool exits with code 1.
@@ -246,7 +256,7 @@ export function parseToolOptions(
     const kind = kindOf(tool, name)
     if (kind === undefined) {
       if (tool.isStrict) throw unrecognized(words[i]!)
-      throw new ToolFailure(`${name} is not a recognized option`)
+      throw new UnknownOption(name)
     }
     const values = given.get(name) ?? []
     given.set(name, values)

@@ -14,6 +14,7 @@ import {
   toolHelp,
   type ToolOptions,
   ToolError,
+  UnknownOption,
 } from './options.ts'
 import { warnOfUnusedOptions } from './unused-options.ts'
 import { resolveZooKeeper, zooKeeperRemoval } from './zookeeper-option.ts'
@@ -179,16 +180,15 @@ export async function runKafkaTool(
     if (!(error instanceof ToolFailure)) throw error
     if (error.isOutput) context.out(`${error.message}\n`)
     else context.error(`${error.message}\nRun ${declaration.name}.sh --help to list the options.\n`)
-    if (error.message.startsWith('zookeeper '))
+    const unknown = error instanceof UnknownOption ? error.option : undefined
+    if (unknown === 'zookeeper')
       context.error(
         withProgramName(
           `${zooKeeperRemoval(declaration)} ${INSTEAD_OF_ZOOKEEPER}`,
           context.program,
         ),
       )
-    const dashed = subcommandsOf(declaration).find((one) =>
-      error.message.startsWith(`${one} is not a recognized`),
-    )
+    const dashed = subcommandsOf(declaration).find((one) => one === unknown)
     if (dashed) context.error(`Write ${dashed} without dashes, because it is a subcommand.\n`)
     // Word processors and blogs turn two hyphens into an en or em dash.
     const pasted = words.find((word) => /^[\u2013\u2014][a-z-]+$/.test(word))

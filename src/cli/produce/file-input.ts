@@ -1,11 +1,7 @@
 // `samsa produce --format` reads standard input with the reader of record files.
 import type { Alarm } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
-import {
-  negativeTimeMessage,
-  ImportFormatError,
-  withoutLine,
-} from '../../addons/record-files/fields.ts'
+import { negativeTimeMessage, ImportFormatError } from '../../addons/record-files/fields.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
 import { MAX_UNCHECKED_VALUES } from '../../addons/record-files/values.ts'
 import type { FileRecord } from '../../addons/record-files/file-record.ts'
@@ -131,6 +127,6 @@ function waitingNotice({ format }: RecordForm): string {
   )
 }
 
-function importErrorText({ message, fix, otherFix }: ImportFormatError): string {
-  return withoutLine(message) + optionsAdvice(fix, otherFix)
+function importErrorText({ withoutLine, fix, otherFix }: ImportFormatError): string {
+  return withoutLine + optionsAdvice(fix, otherFix)
 }

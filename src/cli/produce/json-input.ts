@@ -14,6 +14,7 @@ import {
   isRecordJsonError,
   type ParsedField,
   parseRecordJson,
+  type RecordProblem,
 } from '../../client/records/record-json.ts'
 import { parseSignedTime, TIME_FORMS } from '../shared/option-values.ts'
 import { isSchemaError } from '../shared/record-schemas.ts'
@@ -43,7 +44,7 @@ export function jsonRecord(
     const startsLongerJson = /^\s*(\{\s*$|\[\s*$|\[\s*\{.*,\s*$)/.test(text)
     const fix = startsLongerJson
       ? ({ format: 'records' } as const)
-      : (exportedArrayForm(text, error.message) ?? likelyForm(text, error.message))
+      : (exportedArrayForm(text, error.problem) ?? likelyForm(text, error.problem))
     // Text that is not JSON is more likely a broken record than another format.
     if (fix === undefined || fix.format === 'lines') return error
     return new Error(`${error.message}${optionsAdvice(fix)} (without --json)`)
@@ -60,9 +61,9 @@ export function jsonRecord(
 }
 
 /** Recognizes another tool's export that is one JSON array on a single line. */
-function exportedArrayForm(text: string, message: string): RecordForm | undefined {
-  if (!message.startsWith('Expected an object') || !/^\s*\[\s*\{/.test(text)) return undefined
-  return likelyForm(membersOf(text.trim())[0]!.text, message)
+function exportedArrayForm(text: string, problem: RecordProblem): RecordForm | undefined {
+  if (problem !== 'not-object' || !/^\s*\[\s*\{/.test(text)) return undefined
+  return likelyForm(membersOf(text.trim())[0]!.text, problem)
 }
 
 type Fields = Pick<FileRecord, 'key' | 'value' | 'headers'> & {

@@ -12,7 +12,7 @@ import type { ColumnType } from '../../addons/record-files/table-cells.ts'
 import { columnTypesOf } from '../../addons/seed/column-types.ts'
 import type { Arguments } from './arguments.ts'
 import type { CommandContext } from './context.ts'
-import { isSchemaText, missingImport, schemaOfFile, withReferences } from './schema-files.ts'
+import { isSchemaText, schemaOfFile, unresolvedNameIn, withReferences } from './schema-files.ts'
 
 const text = <Value extends string>(value: Value, doc: string) =>
   ({ type: 'string', value, doc }) as const
@@ -258,12 +258,11 @@ export async function schemaWriters(
             'register a schema.',
         )
       }
-      const missing = missingImport(error)
+      const unresolved = unresolvedNameIn(error)
+      const missing = unresolved?.missingImport
       const advice = `If the schema refers to another subject, add --${part}-reference NAME=SUBJECT.`
       if (missing === undefined) {
-        const isUnresolved =
-          error.code === 42_201 && /not defined|leads to nothing/.test(error.message)
-        throw isUnresolved
+        throw unresolved
           ? new StartFailure(`${error.message} ${advice}`, EXIT_FAILURE, error)
           : asFailure(error)
       }
@@ -407,7 +406,7 @@ function fileCodec(
   } catch (error) {
     if (!isSchemaError(error)) throw error
     const advice =
-      missingImport(error) &&
+      unresolvedNameIn(error)?.missingImport &&
       " Pass a descriptor file instead, created with 'protoc --include_imports -o FILE'."
     throw usageFailure(`${path}: ${error.message}${advice ?? ''}`)
   }

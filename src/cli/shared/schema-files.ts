@@ -6,6 +6,7 @@ import { avroSchemaOf, isAvroFile } from '../../addons/record-files/avro-file.ts
 import { wrappedSchema } from '../../addons/seed/wrapped-schema.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
+import { UnresolvedName } from '../../addons/registry/formats/errors.ts'
 import type { RegistryClient, SchemaToRegister } from '../../addons/registry/serde/index.ts'
 import { type CommandContext, readText } from './context.ts'
 
@@ -67,7 +68,7 @@ export async function withReferences(
   }
 }
 
-/** Returns the missing .proto import that an error message names, if any. */
-export function missingImport(rejection: Error): string | undefined {
-  return /the import "([^"]+)" is not among the references/.exec(rejection.message)?.[1]
+/** Returns the unresolved name for which the parser or a registry rejected a schema, if any. */
+export function unresolvedNameIn(rejection: Error): UnresolvedName | undefined {
+  return [rejection, rejection.cause].find((each) => each instanceof UnresolvedName)
 }

@@ -182,13 +182,18 @@ export interface ParsedRecord {
   readonly headers: readonly RecordHeader[]
 }
 
+/** Why a text is not a record. 'invalid' covers every problem that has no code of its own. */
+export type RecordProblem = 'not-json' | 'not-object' | 'no-value' | 'unknown-field' | 'invalid'
+
 export class RecordJsonError extends Error {
   readonly code = 'INVALID_RECORD_JSON'
+  readonly problem: RecordProblem
   /** The name of the invalid field, or undefined if the error concerns the whole record. */
   readonly field: string | undefined
 
-  constructor(message: string, field?: string) {
+  constructor(problem: RecordProblem, message: string, field?: string) {
     super(message)
+    this.problem = problem
     this.field = field
   }
 }
@@ -210,6 +215,7 @@ export function parseRecordJson(text: string): ParsedRecord {
   const record = parseObject(text)
   if (!('value' in record)) {
     throw new RecordJsonError(
+      'no-value',
       'The record has no "value" field. Write {"value": ...}, with null for a tombstone.',
       'value',
     )
@@ -217,6 +223,7 @@ export function parseRecordJson(text: string): ParsedRecord {
   const unknown = Object.keys(record).find((name) => !FIELDS.has(name))
   if (unknown !== undefined) {
     throw new RecordJsonError(
+      'unknown-field',
       `Unknown field ${quoted(unknown)}: expected one of ${WRITABLE_FIELDS.join(', ')}.`,
       unknown,
     )
@@ -233,22 +240,28 @@ export function parseRecordJson(text: string): ParsedRecord {
 function parseObject(text: string): Record<string, unknown> {
   const isDeep = isTooDeep(text)
   if (isDeep && isTooDeep(text, MAX_STORED_NESTING)) {
-    throw new RecordJsonError(`Invalid record: ${TOO_DEEP_TO_STORE}.`)
+    throw new RecordJsonError('invalid', `Invalid record: ${TOO_DEEP_TO_STORE}.`)
   }
   let parsed: unknown
   try {
     parsed = JSON.parse(text)
   } catch (error) {
-    throw new RecordJsonError(`The record is not valid JSON: ${(error as Error).message}.`)
+    throw new RecordJsonError(
+      'not-json',
+      `The record is not valid JSON: ${(error as Error).message}.`,
+    )
   }
   // Only the key and the value are stored without being traversed.
   const isRejected = (name: string): boolean =>
     name !== 'key' && name !== 'value' && isTooDeep(memberText(text, name))
   if (isDeep && (!isObject(parsed) || [...FIELDS].some(isRejected))) {
-    throw new RecordJsonError(`Invalid record: ${TOO_DEEP}.`)
+    throw new RecordJsonError('invalid', `Invalid record: ${TOO_DEEP}.`)
   }
   if (isObject(parsed)) return parsed
-  throw new RecordJsonError(`Expected an object such as {"value": ...}, got ${quoted(parsed)}.`)
+  throw new RecordJsonError(
+    'not-object',
+    `Expected an object such as {"value": ...}, got ${quoted(parsed)}.`,
+  )
 }
 
 function parsePartition(value: unknown): number | undefined {
@@ -339,6 +352,7 @@ function isInteger(value: unknown): value is number {
 
 function invalid(field: string, value: unknown, expected: string): RecordJsonError {
   return new RecordJsonError(
+    'invalid',
     `Invalid value ${quoted(value)} in "${field}": expected ${expected}.`,
     field,
   )

@@ -15,6 +15,17 @@ export class InvalidSchema extends Error {
   override readonly name = 'InvalidSchema'
 }
 
+/** Thrown for a schema that uses a type or `$ref` which neither it nor its references define. */
+export class UnresolvedName extends InvalidSchema {
+  /** The first Protobuf import that is not among the references. */
+  readonly missingImport: string | undefined
+
+  constructor(message: string, missingImport?: string) {
+    super(message)
+    this.missingImport = missingImport
+  }
+}
+
 /**
  * Thrown for a record that cannot be serialized or deserialized, usually because it does not match
  * its schema. For a mismatch, the message names the field.

@@ -326,7 +326,15 @@ export class RegistryClient {
   ): Promise<RegisteredSchema> {
     const { type, text, references = await this.importsOf(subject, given) } = given
     const body = { schema: text, ...(type !== 'AVRO' && { schemaType: type }), references }
-    const response = await this.#call('POST', pathOf(subject) + (isLookUp ? '' : '/versions'), body)
+    const path = pathOf(subject) + (isLookUp ? '' : '/versions')
+    const response = await this.#call('POST', path, body).catch(async (error: RegistryError) => {
+      // A registry has one code for all invalid schemas, so our own parser supplies the cause.
+      if (error.code === 42_201)
+        await this.#parseSchema(body, subject, true).catch(
+          (cause: unknown) => (error.cause = cause),
+        )
+      throw error
+    })
     const id = (response as SchemaResponse | null)?.id
     if (typeof id !== 'number') throw this.#unexpectedResponse()
     return this.currentSchema(id, subject)
@@ -404,7 +412,11 @@ export class RegistryClient {
   }
 
   /** Parses a schema. Its references are resolved in the context of `ownSubject`. */
-  async #parseSchema(response: SchemaResponse, ownSubject: string): Promise<ParsedSchema> {
+  async #parseSchema(
+    response: SchemaResponse,
+    ownSubject: string,
+    isNew = false,
+  ): Promise<ParsedSchema> {
     const type = SCHEMA_TYPES.find((each) => each === (response.schemaType ?? 'AVRO'))
     if (type === undefined)
       throw new InvalidSchema(
@@ -434,7 +446,7 @@ export class RegistryClient {
     await follow(response, ownSubject)
     const id = typeof response.id === 'number' ? response.id : 0
     const source = { type, text: response.schema, references }
-    const schema = parseSchema(source)
+    const schema = parseSchema(source, { isNew })
     const digest = createHash('sha256').update(JSON.stringify(source)).digest('base64')
     const rules = [response.ruleSet?.domainRules, response.ruleSet?.encodingRules].flat()
     const active = rules.filter((rule) => rule && rule.mode !== 'READ' && !rule.disabled)

@@ -125,9 +125,9 @@ function useSummary(topic: string, choice: Choice, setForm: (form: RecordForm) =
       return { found, partitions: (await callApi('topic', { topic }, signal)).partitions }
     } catch (failure) {
       if (!(failure instanceof ImportFormatError) || signal.aborted) throw failure
-      const { message, fix, otherFix } = failure
+      const { message, fix, otherFix, problem } = failure
       const fixes = [fix, otherFix].filter((each) => each !== undefined)
-      const isPlainJson = fix?.format === 'values' && !message.includes('Unknown field')
+      const isPlainJson = fix?.format === 'values' && problem !== 'unknown-field'
       if (!isPlainJson || choice.form.format !== undefined) return { wrong: message, fixes }
       setForm({ ...choice.form, ...fix })
       return undefined

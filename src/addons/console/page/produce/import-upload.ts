@@ -32,8 +32,8 @@ export async function* recordsIn(
     })
     for (const notice of last.notices) notify?.(notice)
     if (last.failure) {
-      const { message, fix, otherFix } = last.failure
-      throw new ImportFormatError(message, undefined, fix, otherFix)
+      const { message, fix, otherFix, problem } = last.failure
+      throw new ImportFormatError(message, undefined, fix, otherFix).with({ problem })
     }
     yield* last.records
   } while (at < file.size || last.hasMore)

@@ -1,7 +1,7 @@
 // Parses an Avro schema according to the specification, as strictly as Apache Avro's Java parser,
 // which Confluent's registry uses. Named types are shared objects, so types can be cyclic.
 import { describeJson, type Json, JsonNumber, type JsonObject, parseJson } from '../json.ts'
-import { InvalidSchema, quoted } from '../errors.ts'
+import { InvalidSchema, quoted, UnresolvedName } from '../errors.ts'
 import { checkDefaults } from './defaults.ts'
 
 const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
@@ -160,7 +160,7 @@ class Parser {
   #find(name: string, namespace: string): AvroType {
     const found =
       PLAIN.get(name) ?? this.#names.get(qualifyName(name, namespace)) ?? this.#names.get(name)
-    return found ?? this.#fail(`The type ${quoted(name)} is not defined`)
+    return found ?? this.#fail(`The type ${quoted(name)} is not defined`, UnresolvedName)
   }
 
   #union(json: readonly Json[], namespace: string): AvroUnion {
@@ -266,8 +266,8 @@ class Parser {
     )
   }
 
-  #fail(problem: string): never {
-    throw new InvalidSchema(this.#place === '' ? `${problem}.` : `${problem} (in ${this.#place}).`)
+  #fail(problem: string, Failure: new (message: string) => Error = InvalidSchema): never {
+    throw new Failure(this.#place === '' ? `${problem}.` : `${problem} (in ${this.#place}).`)
   }
 }
 

@@ -2,7 +2,7 @@
 // keyword and resolves each `$ref`, using only the given texts.
 import { PatternError } from '../../../../../base/java-pattern.ts'
 import { describeJson, type Json, JsonNumber, type JsonObject, parseJson } from '../json.ts'
-import { InvalidSchema, quoted, truncateText } from '../errors.ts'
+import { InvalidSchema, quoted, truncateText, UnresolvedName } from '../errors.ts'
 import { declaredDraft, type Draft, isModern, isUnknownIn } from './drafts.ts'
 import { compilePattern, type Pattern } from './pattern.ts'
 
@@ -87,7 +87,9 @@ export class JsonSchema {
         target = this.#resolve(to, resource)
       }
       if (target === undefined && isNew && !isMetaSchema) {
-        fail(`Cannot resolve the $ref ${quoted(to)} in the schema or its references`)
+        throw new UnresolvedName(
+          `Cannot resolve the $ref ${quoted(to)} in the schema or its references.`,
+        )
       }
       if (target === undefined) this.#unresolved.set(from, to)
       this.#targets.set(from, target ?? true)

@@ -1,7 +1,7 @@
 // Links a .proto file with its imports by resolving type names and determining each field's
 // encoding. It rejects what protoc would reject, as far as the error affects the encoding of
 // records.
-import { InvalidSchema, quoted } from '../errors.ts'
+import { InvalidSchema, quoted, UnresolvedName } from '../errors.ts'
 import { bytesOfLiteral } from './string-literals.ts'
 import type { Container, Enum, Field, Message, ProtoFile } from './syntax.ts'
 import { featureText, MAX_FIELD_NUMBER, optionText } from './syntax.ts'
@@ -133,7 +133,7 @@ export class ProtoSchema {
     const [path] = this.#missing
     const hint =
       path === undefined ? '' : `, and the import ${quoted(path)} is not among the references`
-    return fail(`The type ${quoted(name)} is not defined${hint}`)
+    throw new UnresolvedName(`The type ${quoted(name)} is not defined${hint}.`, path)
   }
 
   resolveExtension(name: string, container: Container): LinkedField | undefined {
