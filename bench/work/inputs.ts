@@ -2,7 +2,7 @@
 // accidental batching cannot change what the broker does.
 import { ConsumerGroupHeartbeat } from '../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../protocol/errors.ts'
-import { createTopics, deleteTopics } from '../../src/client/admin/admin.ts'
+import { createTopics, deleteTopics } from '../../src/client/admin/topics.ts'
 import {
   type Client,
   commitOffsets,

@@ -1,6 +1,6 @@
 // The entry point of Samsa's internal Kafka client, which the commands and add-ons use.
 export { createAbortedFilter, outcomeOf } from './fetch/aborted.ts'
-export { Coordinator, coordinatorOf } from './admin/admin.ts'
+export { Coordinator, coordinatorOf } from './connection/coordinator.ts'
 export type { Assignor } from './consumer/assignor.ts'
 export { Client, connectClient } from './client.ts'
 export type { ClientOptions, ClusterMetadata, TopicMetadata } from './client.ts'

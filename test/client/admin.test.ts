@@ -1,20 +1,14 @@
 // Tests coordinators, groups and topics on a three-node cluster, in virtual time.
 import { beforeAll, expect, test } from 'vitest'
 import { errors } from '../../protocol/errors.ts'
-import {
-  Coordinator,
-  coordinatorOf,
-  createTopics,
-  deleteGroup,
-  deleteTopics,
-  increasePartitions,
-  listGroups,
-} from '../../src/client/admin/admin.ts'
 import { type Client, connectClient } from '../../src/client/client.ts'
 import { KafkaError } from '../../src/client/errors.ts'
 import { commitOffsets, committedOffsets } from '../../src/client/admin/group-offsets.ts'
 import { clientPort } from '../../src/simulation/cluster.ts'
 import { ClusterHarness } from '../support/cluster-harness.ts'
+import { deleteGroup, listGroups } from '../../src/client/admin/groups.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../src/client/admin/topics.ts'
+import { Coordinator, coordinatorOf } from '../../src/client/connection/coordinator.ts'
 
 const GROUPS = ['a', 'b', 'c']
 const OFFSETS = new Map([['t', new Map([[0, 0]])]])

@@ -1,7 +1,6 @@
 // Tests consumers and producers on an in-memory cluster whose logs and addresses change.
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
-import { deleteTopics } from '../../src/client/admin/admin.ts'
 import {
   Client,
   Consumer,
@@ -11,6 +10,7 @@ import {
 } from '../../src/client/index.ts'
 import { clientPort, type ClusterOptions } from '../../src/simulation/cluster.ts'
 import { ClusterHarness } from '../support/cluster-harness.ts'
+import { deleteTopics } from '../../src/client/admin/topics.ts'
 
 const T0 = { topic: 't', partition: 0 }
 const ONE_OF_EACH = ['offsets.topic', 'transaction.state.log'].flatMap((log) => [

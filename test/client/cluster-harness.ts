@@ -1,10 +1,10 @@
 // Runs a cluster on virtual time, with helpers for the admin operations that disrupt clients.
 import assert from 'node:assert/strict'
 import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
-import { deleteTopics } from '../../src/client/admin/admin.ts'
 import { Client, type ClientOptions, produce, type Producer } from '../../src/client/index.ts'
 import { clientPort, type ClusterOptions } from '../../src/simulation/cluster.ts'
 import { ClusterHarness } from '../support/cluster-harness.ts'
+import { deleteTopics } from '../../src/client/admin/topics.ts'
 
 export interface Outcome {
   readonly error: Error | null

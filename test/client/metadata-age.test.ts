@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { increasePartitions } from '../../src/client/admin/admin.ts'
 import { Producer } from '../../src/client/index.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
 import { clientOf, passing } from '../support/broker-client.ts'
+import { increasePartitions } from '../../src/client/admin/topics.ts'
 
 test('by default, keys reach the new partitions of a topic within a minute', async () => {
   const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })

@@ -3,9 +3,9 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
+import { createTopics } from '../../src/client/admin/topics.ts'
 import { committedOffsets, consume, Consumer, describeGroup } from '../../src/client/index.ts'
 import { Link, Producer } from '../../src/client/index.ts'
-import { createTopics } from '../../src/client/admin/admin.ts'
 import { Peer } from '../../src/net/peer.ts'
 import { send, startHarness } from './cluster-harness.ts'
 

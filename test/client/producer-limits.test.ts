@@ -1,8 +1,8 @@
 // Producers against topics that are recreated, and brokers that limit or throttle requests.
 import { expect, test } from 'vitest'
-import { increasePartitions } from '../../src/client/admin/admin.ts'
 import { partitionOfKey, produce, Producer } from '../../src/client/index.ts'
 import { recordsOf } from '../support/broker-client.ts'
+import { increasePartitions } from '../../src/client/admin/topics.ts'
 import { type Outcome, send, startHarness } from './cluster-harness.ts'
 
 test.each([

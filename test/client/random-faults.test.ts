@@ -6,11 +6,11 @@ import assert from 'node:assert/strict'
 import { test } from 'vitest'
 import { randomBelow, randomOf } from '../../base/random.ts'
 import { Codecs } from '../../protocol/records/index.ts'
-import { increasePartitions } from '../../src/client/admin/admin.ts'
 import { Consumer, Producer } from '../../src/client/index.ts'
 import { moveLeader } from '../../src/testing/brokers/move-leader.ts'
 import { recordsOf } from '../support/broker-client.ts'
 import { seedsOf } from '../support/seeds.ts'
+import { increasePartitions } from '../../src/client/admin/topics.ts'
 import { send, startHarness } from './cluster-harness.ts'
 
 const TOPICS = ['a', 'b']

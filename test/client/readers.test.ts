@@ -1,7 +1,7 @@
 // Consumer, consume() and Follower against topics that are recreated and leaders that change.
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
-import { increasePartitions } from '../../src/client/admin/admin.ts'
+import { increasePartitions } from '../../src/client/admin/topics.ts'
 import { Client, consume, Consumer, TopicFollower, produce } from '../../src/client/index.ts'
 import type { ConsumedRecord, ConsumeOptions } from '../../src/client/index.ts'
 import { moveLeader } from '../../src/testing/brokers/move-leader.ts'

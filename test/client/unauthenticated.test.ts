@@ -1,12 +1,12 @@
 // Tests a client without credentials on a SASL listener, which closes each of its connections.
 import { expect, test } from 'vitest'
-import { listGroups } from '../../src/client/admin/admin.ts'
 import { systemClock } from '../../base/clock.ts'
 import { Client } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { startKafka } from '../../src/testing/index.ts'
 import { clientOf, passing } from '../support/broker-client.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
+import { listGroups } from '../../src/client/admin/groups.ts'
 
 test('a request with retries fails within a second', async () => {
   const harness = await BrokerHarness.start({

@@ -9,12 +9,12 @@ import { silentLogger as log } from '../../base/logger.ts'
 import { recreateTopics } from '../../src/addons/seed/reload.ts'
 import { TopicWatch } from '../../src/addons/streams/runtime/topic-watch.ts'
 import type { Intervention } from '../../src/broker/handlers/dispatch/interceptor.ts'
-import { createTopics, increasePartitions } from '../../src/client/admin/admin.ts'
 import { produce } from '../../src/client/index.ts'
 import { launch, run } from '../cli/run-client-command.ts'
 import { clientOf, passing, until } from '../support/broker-client.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
 import { append, createTopic, readAll } from '../support/requests.ts'
+import { createTopics, increasePartitions } from '../../src/client/admin/topics.ts'
 
 async function start() {
   const rules = new Map<string, Intervention>()

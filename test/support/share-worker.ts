@@ -6,9 +6,9 @@ import { ShareAcknowledge } from '../../protocol/api/79-share-acknowledge.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Client } from '../../src/client/client.ts'
 import { KafkaError } from '../../src/client/errors.ts'
-import { coordinatorOf } from '../../src/client/admin/admin.ts'
 import { isMembershipLost, JOINING, LEAVING } from '../../src/client/consumer/member-epochs.ts'
 import { ACKNOWLEDGE } from '../../src/broker/share/share-partition.ts'
+import { coordinatorOf } from '../../src/client/connection/coordinator.ts'
 import { recordsIn } from './batches.ts'
 
 const WAIT_MS = 10

@@ -1,7 +1,7 @@
 // The broker and the states of a cluster that the shapes of commands start from.
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
-import { createTopics } from '../../../src/client/admin/admin.ts'
+import { createTopics } from '../../../src/client/admin/topics.ts'
 import {
   alterShareGroupOffsets,
   type Client,

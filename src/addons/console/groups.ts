@@ -1,5 +1,6 @@
 // Lists and describes groups of all types: their members, assignments and lag.
-import { listGroups, listTransactions } from '../../client/admin/admin.ts'
+import { listGroups } from '../../client/admin/groups.ts'
+import { listTransactions } from '../../client/admin/transactions.ts'
 import { type Client, type DescribedMember, groupTypeOf } from '../../client/index.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
 import type { ClusterSession } from './cluster-session.ts'

@@ -1,6 +1,6 @@
 // Samples a cluster for the Overview page. Most requests are batched per broker, and all open pages
 // share each sample. The response has a bounded size, however large the cluster is.
-import { listTransactions } from '../../client/admin/admin.ts'
+import { listTransactions } from '../../client/admin/transactions.ts'
 import { advertisedProblem, otherClusterProblem } from '../../client/connection/advertised.ts'
 import { type GroupOffsets, LATEST, topicOffsets } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'

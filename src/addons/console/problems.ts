@@ -6,7 +6,6 @@
 // transactions are left out while a broker is at fault. A missing topic is listed only while a
 // client keeps asking one broker for it. If a corrected client uses another broker, its error is
 // hidden only while it is connected.
-import type { DescribedTransaction } from '../../client/admin/admin.ts'
 import type { TopicMetadata } from '../../client/index.ts'
 import type { ClientsReport, Rejection } from '../../telemetry/report.ts'
 import { adviceFor } from '../../telemetry/advice.ts'
@@ -14,6 +13,7 @@ import { OVER_AFTER_MS, worksOn } from '../../telemetry/permanent-errors.ts'
 import { isCausedBy, type Problem as BrokerProblem } from '../../telemetry/problem.ts'
 import type { Overview, Problem } from './contract.ts'
 import { FINDING_KINDS } from '../../../base/finding-kinds.ts'
+import type { DescribedTransaction } from '../../client/admin/transactions.ts'
 
 /** Half of the default transaction.timeout.ms, so a transaction is listed before it times out. */
 const OLD_TRANSACTION_MS = 30_000

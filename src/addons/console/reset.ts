@@ -2,7 +2,7 @@
 // of each partition. The reset request then contains exactly those offsets, so the result always
 // matches the preview.
 import { errors } from '../../../protocol/errors.ts'
-import { deleteGroup } from '../../client/admin/admin.ts'
+import { deleteGroup } from '../../client/admin/groups.ts'
 import {
   commitOffsets,
   describeForReset,

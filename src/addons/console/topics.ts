@@ -5,9 +5,9 @@ import { Backoff } from '../../../base/retry.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { createTopics, deleteTopics, increasePartitions } from '../../client/admin/admin.ts'
 import { describeTopicConfigs } from '../../client/admin/configs.ts'
 import { deleteAllRecords } from '../../client/admin/delete-all-records.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../client/admin/topics.ts'
 import {
   type Client,
   EARLIEST,

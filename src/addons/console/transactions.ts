@@ -6,7 +6,7 @@ import {
   abortTransaction,
   type DescribedTransaction,
   listTransactions,
-} from '../../client/admin/admin.ts'
+} from '../../client/admin/transactions.ts'
 import type { Client } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { RecordRow, TransactionInfo } from './contract.ts'

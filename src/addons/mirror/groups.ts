@@ -4,7 +4,6 @@
 import { append } from '../../../base/maps.ts'
 import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { Coordinator, deleteGroup, sendToGroupCoordinator } from '../../client/admin/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import {
@@ -12,6 +11,8 @@ import {
   committedOffsets,
   NO_EPOCH,
 } from '../../client/admin/group-offsets.ts'
+import { deleteGroup } from '../../client/admin/groups.ts'
+import { Coordinator, sendToGroupCoordinator } from '../../client/connection/coordinator.ts'
 import { byTopic, formatTopicPartition } from '../../client/topic-partition.ts'
 import type { MirrorState } from './state.ts'
 import type { Selection } from './selection.ts'

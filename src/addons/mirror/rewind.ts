@@ -2,10 +2,10 @@
 // otherwise skip the source's records at the offsets that they have already passed.
 //
 // Share groups and groups with active members are not moved, and only get a warning.
-import { listGroups } from '../../client/admin/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { commitOffsets, committedOffsets } from '../../client/admin/group-offsets.ts'
+import { listGroups } from '../../client/admin/groups.ts'
 import { formatTopicPartition } from '../../client/topic-partition.ts'
 import type { MirrorState } from './state.ts'
 

@@ -2,7 +2,7 @@
 import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
-import { createTopics } from '../../client/admin/admin.ts'
+import { createTopics } from '../../client/admin/topics.ts'
 import { type Client, consume, KafkaError } from '../../client/index.ts'
 
 /**

@@ -1,9 +1,9 @@
 // Finds and streams the newest committed records of each partition, without keeping them in memory.
+import { EARLIEST } from '../../../protocol/codes.ts'
 import type { Client } from '../../client/client.ts'
 import type { ConsumedRecord } from '../../client/readers/consume.ts'
 import { type OffsetRange, RangeReader } from '../../client/readers/range-reader.ts'
 import { finishAll } from '../../client/admin/topic-batches.ts'
-import { EARLIEST } from '../../client/admin/topic-offsets.ts'
 import type { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { tooLarge } from './export-files.ts'
 import { endsOf, openPlaces, type TopicEnds, waitForTransactions } from './export-transactions.ts'

@@ -1,11 +1,12 @@
 // Finds the offsets up to which a topic is exported. An open transaction hides all later records
 // of its partitions from a reader of committed records, so the export waits for it to end.
 import { StartFailure } from '../../../base/start-failure.ts'
-import { listTransactions } from '../../client/admin/admin.ts'
+import { LATEST } from '../../../protocol/codes.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { printedCommand } from '../../client/printed-command.ts'
-import { LAST_STABLE, LATEST } from '../../client/admin/topic-offsets.ts'
+import { LAST_STABLE } from '../../client/admin/topic-offsets.ts'
 import type { TopicRequests } from '../../client/admin/topic-requests.ts'
+import { listTransactions } from '../../client/admin/transactions.ts'
 
 const MAX_WAIT_MS = 60_000
 const POLL_MS = 250

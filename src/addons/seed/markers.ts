@@ -4,7 +4,6 @@
 // therefore replicates it, and removes it with the topic. The group exists only until all
 // topics are complete. This is a stored format: see test/release/README.md.
 import { errors } from '../../../protocol/errors.ts'
-import { Coordinator, COORDINATOR_ERRORS, deleteGroup } from '../../client/admin/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import {
@@ -14,7 +13,9 @@ import {
   NO_EPOCH,
   fetchStableOffsets,
 } from '../../client/admin/group-offsets.ts'
+import { deleteGroup } from '../../client/admin/groups.ts'
 import { merging } from '../../client/admin/topic-batches.ts'
+import { Coordinator, COORDINATOR_ERRORS } from '../../client/connection/coordinator.ts'
 import { withRetries } from './retry.ts'
 
 export const MARKER_GROUP = '_samsa-seeding'

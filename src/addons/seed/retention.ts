@@ -1,9 +1,8 @@
 // Keeps the broker's default retention from deleting a seed's records, and notices if they are gone.
 import type { Logger } from '../../../base/logger.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
-import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
+import { CONFIG_SOURCE, EARLIEST } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { EARLIEST } from '../../client/admin/topic-offsets.ts'
 import type { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { timestampRetentionMs } from '../../client/admin/retention.ts'
 import { StartFailure } from '../../../base/start-failure.ts'

@@ -12,12 +12,12 @@
 // records that were then deleted. The remaining records are then skipped with a warning.
 import { createHash } from 'node:crypto'
 import type { Logger } from '../../../base/logger.ts'
+import { EARLIEST, LATEST } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { buildBatch, type NewRecord } from '../../../protocol/records/index.ts'
 import { hasCode } from '../../client/errors.ts'
 import type { OffsetRange } from '../../client/readers/range-reader.ts'
 import { finishAll } from '../../client/admin/topic-batches.ts'
-import { EARLIEST, LATEST } from '../../client/admin/topic-offsets.ts'
 import type { TopicRequests } from '../../client/admin/topic-requests.ts'
 import type { Markers } from './markers.ts'
 import { batchBoundaries, fitsPartitions, splitByPartition } from './partitioning.ts'

@@ -1,11 +1,11 @@
 // Fetches topic and group names for completion. The user is waiting at a prompt, so a failure or a
 // timeout results in an empty list instead of an error.
-import { listGroups } from '../../client/admin/admin.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { defaultCluster } from '../shared/default-cluster.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { withClient } from '../shared/connection.ts'
+import { listGroups } from '../../client/admin/groups.ts'
 
 export const NAMES_TIMEOUT_MS = 1000
 

@@ -2,7 +2,6 @@
 // of partitions that may grow.
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { findGroup } from '../../client/admin/admin.ts'
 import { startingOffsets } from '../../client/readers/consume.ts'
 import {
   Consumer,
@@ -18,6 +17,7 @@ import { printedCommand } from '../../client/printed-command.ts'
 import { formatTopicPartition, numbersByTopic } from '../../client/topic-partition.ts'
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { withProgramName } from '../shared/hints.ts'
+import { findGroup } from '../../client/admin/groups.ts'
 import { currentTopics, METADATA_MAX_AGE_MS, type ConsumeRun } from './selection.ts'
 import type { SelectedTopic } from './selection.ts'
 import { findStartOffsets, isStartingPoint } from './start.ts'

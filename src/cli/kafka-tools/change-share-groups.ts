@@ -1,7 +1,6 @@
 // Implements kafka-share-groups --delete, --delete-offsets and --reset-offsets.
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { defaultMessage, errors } from '../../../protocol/errors.ts'
-import { sendToGroupCoordinator, type ListedGroup } from '../../client/admin/admin.ts'
 import {
   type Client,
   describeForReset,
@@ -11,6 +10,8 @@ import {
   alterShareGroupOffsets,
 } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
+import type { ListedGroup } from '../../client/admin/groups.ts'
+import { sendToGroupCoordinator } from '../../client/connection/coordinator.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 import { deleteEach, failureToDelete, GROUP_ERRORS } from './delete-consumer-groups.ts'
 import { describeShareGroup, shareOffsets } from './describe-share-groups.ts'

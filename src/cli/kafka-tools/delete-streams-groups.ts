@@ -2,7 +2,8 @@
 // internal topics.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { deleteTopics, findGroup } from '../../client/admin/admin.ts'
+import { findGroup } from '../../client/admin/groups.ts'
+import { deleteTopics } from '../../client/admin/topics.ts'
 import type { Client } from '../../client/index.ts'
 import { failureToDelete } from './delete-consumer-groups.ts'
 import { type DescribedStreams, describeStreams } from './describe-streams-groups.ts'

@@ -2,7 +2,6 @@
 // groups, in the same tables as Apache Kafka's tool.
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { sendToGroupCoordinator } from '../../client/admin/admin.ts'
 import {
   type Client,
   coordinatorOf,
@@ -11,6 +10,7 @@ import {
   DescribeGroupError,
 } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { sendToGroupCoordinator } from '../../client/connection/coordinator.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 import type { ToolOptions } from './options.ts'
 

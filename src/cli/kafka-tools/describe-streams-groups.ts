@@ -4,7 +4,7 @@ import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
 import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import { sendToGroupCoordinator } from '../../client/admin/admin.ts'
+import { sendToGroupCoordinator } from '../../client/connection/coordinator.ts'
 import {
   type Client,
   committedOffsetsAndMetadata,

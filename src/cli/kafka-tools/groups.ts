@@ -1,8 +1,8 @@
 // Implements kafka-groups, which lists groups of all types. Its options and output match Apache
 // Kafka's tool.
 import { maxOf } from '../../../base/arrays.ts'
-import type { ListedGroup } from '../../client/admin/admin.ts'
 import type { CommandContext } from '../shared/context.ts'
+import type { ListedGroup } from '../../client/admin/groups.ts'
 import { listedGroups, typeOf } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { onlyAction, rejectCombination, serversOf, withToolClient } from './tool-client.ts'

@@ -1,6 +1,6 @@
 // Lists groups in the same order as Apache Kafka's tools, optionally filtered by type and state.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
-import { type ListedGroup, listGroups } from '../../client/admin/admin.ts'
+import { type ListedGroup, listGroups } from '../../client/admin/groups.ts'
 import type { Client } from '../../client/index.ts'
 import { column, tableText, maxTextWidth } from './columns.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'

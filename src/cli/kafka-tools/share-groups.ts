@@ -1,7 +1,7 @@
 // Implements kafka-share-groups, which lists, describes, resets and deletes share groups. Its
 // options and output match Apache Kafka's tool.
-import type { ListedGroup } from '../../client/admin/admin.ts'
 import type { CommandContext } from '../shared/context.ts'
+import type { ListedGroup } from '../../client/admin/groups.ts'
 import { deleteShareGroups, deleteShareOffsets, resetShareOffsets } from './change-share-groups.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 import { describeShareGroupsText } from './describe-share-groups.ts'

@@ -5,11 +5,11 @@ import { ZERO_UUID } from '../../../base/uuid.ts'
 import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { createTopics, deleteTopics, increasePartitions } from '../../client/admin/admin.ts'
 import { describeTopicConfigs } from '../../client/admin/configs.ts'
 import { type Client, ClientError, type TopicMetadata } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../client/admin/topics.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import {
   onlyAction,

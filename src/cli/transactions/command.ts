@@ -5,18 +5,18 @@ import { printable } from '../../../base/printable.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import {
-  abortTransaction,
-  type DescribedTransaction,
-  describeTransaction,
-  listTransactions,
-} from '../../client/admin/admin.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
+import {
+  abortTransaction,
+  type DescribedTransaction,
+  describeTransaction,
+  listTransactions,
+} from '../../client/admin/transactions.ts'
 
 export const transactionsDeclaration = {
   name: 'transactions',

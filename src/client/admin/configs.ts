@@ -10,8 +10,8 @@ import {
 } from '../../../protocol/codes.ts'
 import { api, array, bool, int16, int32, int8, string } from '../../../protocol/schema/index.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import type { AdminResult } from './admin.ts'
 import type { Client } from '../client.ts'
+import type { AdminResult } from './requests.ts'
 
 export type DescribedConfigs = ResponseOf<typeof DescribeConfigs>['results'][number]
 

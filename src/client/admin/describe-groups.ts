@@ -9,9 +9,10 @@ import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { ConsumerProtocolAssignment } from '../../../protocol/state/blobs.ts'
 import { decodeForward } from '../../../protocol/state/prefixed.ts'
-import { sendToGroupCoordinator, findGroup } from './admin.ts'
 import type { Client } from '../client.ts'
+import { sendToGroupCoordinator } from '../connection/coordinator.ts'
 import { ClientError, KafkaError } from '../errors.ts'
+import { findGroup } from './groups.ts'
 
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 

@@ -6,8 +6,8 @@ import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { EVICTION_PREVIEW, RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import { sendToGroupCoordinator, Coordinator } from './admin.ts'
 import type { Client } from '../client.ts'
+import { Coordinator, sendToGroupCoordinator } from '../connection/coordinator.ts'
 import { KafkaError } from '../errors.ts'
 
 /**

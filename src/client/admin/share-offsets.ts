@@ -4,8 +4,8 @@
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { sendToGroupCoordinator } from './admin.ts'
 import type { Client } from '../client.ts'
+import { sendToGroupCoordinator } from '../connection/coordinator.ts'
 import { KafkaError } from '../errors.ts'
 import type { GroupOffsets } from './group-offsets.ts'
 

@@ -1,6 +1,6 @@
 // Computes the offsets that a consumer group would have after a reset, without changing anything.
+import { EARLIEST, LATEST } from '../../../protocol/codes.ts'
 import type { ResetTarget } from './reset-target.ts'
-import { EARLIEST, LATEST } from './topic-offsets.ts'
 import type { TopicRequests } from './topic-requests.ts'
 
 export interface TargetOffset {

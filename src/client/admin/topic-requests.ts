@@ -3,7 +3,6 @@
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { type AdminResult, createTopics, type NewTopic } from './admin.ts'
 import type { Client, TopicMetadata } from '../client.ts'
 import { alterResources, type ConfigChange, type DescribedConfigs } from './configs.ts'
 import { describeTopicConfigs } from './configs.ts'
@@ -15,6 +14,8 @@ import { recordsField, splitIntoRequests } from '../producer/request-size.ts'
 import { merging } from './topic-batches.ts'
 import { offsetsFromLeaders, type OffsetsQuery, sendListOffsets } from './topic-offsets.ts'
 import { byTopic, type TopicPartition } from '../topic-partition.ts'
+import type { AdminResult } from './requests.ts'
+import { createTopics, type NewTopic } from './topics.ts'
 
 interface OutgoingBatch extends TopicPartition {
   readonly to: number

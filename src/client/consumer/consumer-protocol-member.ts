@@ -6,11 +6,11 @@ import { Backoff } from '../../../base/retry.ts'
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import { coordinatorOf } from '../admin/admin.ts'
 import type { Assignment } from './assignor.ts'
 import type { Client } from '../client.ts'
 import { KafkaError } from '../errors.ts'
 import type { ConsumerGroupMetadata } from '../admin/group-offsets.ts'
+import { coordinatorOf } from '../connection/coordinator.ts'
 import { isMembershipLost, JOINING, LEAVING, LEAVING_TEMPORARILY } from './member-epochs.ts'
 
 const REBALANCE_TIMEOUT_MS = 300_000

@@ -3,7 +3,6 @@
 // session stays alive, its processing therefore never overlaps with that of a partition's next
 // owner. The consumer keeps working through broker outages.
 import { errors } from '../../../protocol/errors.ts'
-import { Coordinator } from '../admin/admin.ts'
 import type { Assignment } from './assignor.ts'
 import { Notifier } from '../connection/notifier.ts'
 import type { Client } from '../client.ts'
@@ -26,6 +25,7 @@ import {
   type Topics,
 } from './membership.ts'
 import type { StartingPoint } from '../admin/topic-offsets.ts'
+import { Coordinator } from '../connection/coordinator.ts'
 import {
   byTopic,
   formatTopicPartition,

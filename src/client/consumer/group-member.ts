@@ -9,7 +9,6 @@ import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
 import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
 import { errorFacts, errorName, errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import { Coordinator } from '../admin/admin.ts'
 import {
   type Assignment,
   assignmentBytes,
@@ -23,6 +22,7 @@ import {
 import type { Client } from '../client.ts'
 import { KafkaError } from '../errors.ts'
 import type { ConsumerGroupMetadata } from '../admin/group-offsets.ts'
+import { Coordinator } from '../connection/coordinator.ts'
 
 export const SESSION_TIMEOUT_MS = 45_000
 const REBALANCE_TIMEOUT_MS = 300_000

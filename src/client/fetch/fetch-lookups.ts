@@ -1,18 +1,13 @@
 // Looks up the leaders and starting positions of the fetcher's partitions, like OffsetFetcher in
 // the Java client. The fetcher decides when a lookup runs and how it is retried.
+import { EARLIEST, LATEST } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client, TopicMetadata } from '../client.ts'
 import { NoOffset } from '../errors.ts'
 import { type Leader, moveTo, PartitionErrors, type PartitionState } from './fetch-state.ts'
 import { NO_EPOCH, type OffsetAndMetadata } from '../admin/group-offsets.ts'
 import { KnownTopics } from './known-topics.ts'
-import {
-  EARLIEST,
-  LAST_STABLE,
-  LATEST,
-  type StartingPoint,
-  topicOffsets,
-} from '../admin/topic-offsets.ts'
+import { LAST_STABLE, type StartingPoint, topicOffsets } from '../admin/topic-offsets.ts'
 import { byTopic, formatTopicPartition, type TopicPartition } from '../topic-partition.ts'
 import { type TopicStatus, TopicTracker } from '../connection/topic-tracker.ts'
 

@@ -9,11 +9,11 @@ import { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { DraftOf, Read, Shape } from '../../../protocol/schema/field.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
-import { Coordinator } from '../admin/admin.ts'
 import type { Client } from '../client.ts'
 import type { TopicPartitionOffset } from '../consumer/consumer.ts'
 import { asError, ClientError, hasCode, isRetriableError, KafkaError } from '../errors.ts'
 import { type ConsumerGroupMetadata, NO_EPOCH } from '../admin/group-offsets.ts'
+import { Coordinator } from '../connection/coordinator.ts'
 import {
   type DeliveryCallback,
   type ProducerIdAndEpoch,

@@ -2,6 +2,7 @@
 // It reads uncommitted records too, unless the `committed` option is set.
 import { pushAll } from '../../../base/arrays.ts'
 import { isMap } from '../../../base/built-in-types.ts'
+import { EARLIEST, LATEST } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from '../client.ts'
@@ -10,7 +11,7 @@ import { Fetcher, type FetcherOptions } from '../fetch/fetcher.ts'
 import { byLeader } from '../connection/leaders.ts'
 import { Notifier } from '../connection/notifier.ts'
 import type { ConsumedRecord } from '../records/record-view.ts'
-import { EARLIEST, LAST_STABLE, LATEST, type StartingPoint } from '../admin/topic-offsets.ts'
+import { LAST_STABLE, type StartingPoint } from '../admin/topic-offsets.ts'
 import { offsetsFromLeaders, type OffsetsQuery, sendListOffsets } from '../admin/topic-offsets.ts'
 import type { TopicStatus } from '../connection/topic-tracker.ts'
 

@@ -2,8 +2,8 @@
 // coordinator before each heartbeat, and rejoins if the group has removed the member.
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
+import { coordinatorOf } from '../../client/connection/coordinator.ts'
 import { KafkaError } from '../../client/errors.ts'
-import { coordinatorOf } from '../../client/admin/admin.ts'
 import { isMembershipLost, JOINING, LEAVING } from '../../client/consumer/member-epochs.ts'
 
 const RETRY_MS = 300

@@ -4,11 +4,11 @@ import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { ReadShareGroupState } from '../../../protocol/api/84-read-share-group-state.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
-import { coordinatorOf } from '../../client/admin/admin.ts'
 import {
   type SharePartitionOffset,
   listShareGroupOffsets,
 } from '../../client/admin/share-offsets.ts'
+import { coordinatorOf } from '../../client/connection/coordinator.ts'
 import type { ShareLedger } from '../checks/share-ledger.ts'
 
 const POLL_MS = 2000

@@ -2,7 +2,6 @@
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
-import { coordinatorOf } from '../../client/admin/admin.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { consume, EARLIEST, LATEST } from '../../client/readers/consume.ts'
 import {
@@ -16,6 +15,7 @@ import { countReadable, type UnreadRange } from '../../client/admin/readable-rec
 import { mapInBatches } from '../../client/admin/topic-batches.ts'
 import { formatTopicPartition } from '../../client/topic-partition.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
+import { coordinatorOf } from '../../client/connection/coordinator.ts'
 import type { ConsumerPositions } from '../clients/consumer-positions.ts'
 import type { GroupMembers } from '../clients/group-members.ts'
 import type { KafkaRecord } from '../records/record.ts'

@@ -5,11 +5,8 @@ import { errors } from '../../../protocol/errors.ts'
 import { RESOURCE_TOPIC, type TopicImage } from '../../broker/controller/image.ts'
 import type { MetadataTarget, TopicLayout } from '../../broker/controller/restore.ts'
 import { isInternalTopic } from '../../broker/handlers/metadata/internal-topics.ts'
-import {
-  createTopics as sendCreateTopics,
-  deleteTopics,
-  type NewTopic,
-} from '../../client/admin/admin.ts'
+import { createTopics as sendCreateTopics } from '../../client/admin/topics.ts'
+import { deleteTopics, type NewTopic } from '../../client/admin/topics.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { imageOf, runningInternals, type StartedCluster } from '../brokers/started.ts'

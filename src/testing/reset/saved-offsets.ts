@@ -1,9 +1,9 @@
 // Saves and restores the positions of consumer, streams and share groups.
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { listGroups } from '../../client/admin/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { committedOffsetsAndMetadata } from '../../client/admin/group-offsets.ts'
+import { listGroups } from '../../client/admin/groups.ts'
 import { alterShareGroupOffsets } from '../../client/admin/share-offsets.ts'
 import { runningInternals, type StartedCluster } from '../brokers/started.ts'
 import { type LagSource, progressOf } from '../groups/group-lag.ts'

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest'
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
 import { commitOffsets, ConsumerProtocolMember, GroupMember } from '../../../src/client/index.ts'
-import { coordinatorOf } from '../../../src/client/admin/admin.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
+import { coordinatorOf } from '../../../src/client/connection/coordinator.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
 
 async function start() {

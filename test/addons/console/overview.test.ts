@@ -7,13 +7,13 @@ import {
   partitionProblems,
   restartNotices,
 } from '../../../src/addons/console/problems.ts'
-import { createTopics } from '../../../src/client/admin/admin.ts'
 import { commitOffsets, GroupMember } from '../../../src/client/index.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
 import { createTopic } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { createTopics } from '../../../src/client/admin/topics.ts'
 
 async function start(set: string[] = []) {
   const harness = await ConsoleHarness.ofBroker(set)

@@ -12,12 +12,12 @@ import { RecordDecoder } from '../../../src/addons/console/decoding.ts'
 import { errorMessageOf } from '../../../src/addons/console/errors.ts'
 import { examine } from '../../../src/addons/registry/bundled-formats.ts'
 import { memoryStore, openRegistryPort, Registry } from '../../../src/addons/registry/index.ts'
-import { deleteTopics } from '../../../src/client/admin/admin.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { requesterOf } from '../registry/harness.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { CSV_HEAD, csvLineOf, jsonLineOf } from '../../../src/addons/console/transfer.ts'
 import type { Format } from '../../../src/addons/record-files/form.ts'
+import { deleteTopics } from '../../../src/client/admin/topics.ts'
 import { ConsoleHarness } from './console-harness.ts'
 
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')

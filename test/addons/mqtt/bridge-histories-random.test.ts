@@ -2,11 +2,11 @@
 // each record must arrive once, no old value may follow a newer one, and nothing causes a warning.
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
-import { createTopics, increasePartitions } from '../../../src/client/admin/admin.ts'
 import { produce } from '../../../src/client/index.ts'
 import { findRoutes, inboundRoutes, parseStoredRoutes } from '../../../src/addons/mqtt/routes.ts'
 import { recordsOf } from '../../support/broker-client.ts'
 import { seedsOf } from '../../support/seeds.ts'
+import { createTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { prepareBridge } from './faulty-bridge.ts'
 import { recordsFrom } from './own-port.ts'
 import { historyOf, specsOf } from './route-history.ts'

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { startBridge } from '../../../src/addons/mqtt/bridge/bridge.ts'
 import { parseRoute } from '../../../src/addons/mqtt/routes.ts'
-import { createTopics } from '../../../src/client/admin/admin.ts'
 import type { Listening } from '../../../src/net/network.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, recordsOf, until } from '../../support/broker-client.ts'
+import { createTopics } from '../../../src/client/admin/topics.ts'
 import { FakeMqttBroker } from './fake-mqtt-broker.ts'
 
 const MQTT_PORT = 1883

@@ -3,12 +3,12 @@
 import { describe, expect, test } from 'vitest'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
-import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin/admin.ts'
 import { produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { MAX_QUEUED_BYTES } from '../../../src/addons/mqtt/limits.ts'
 import { passing, until } from '../../support/broker-client.ts'
 import { recordsFrom, start } from './own-port.ts'
 import { fullTest } from '../../support/full-test.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 
 const ROUTES = ['d/{key}/cmd <= commands', 'd/+/ack => answers key={1}']
 const KEPT = { clean: false }

@@ -3,11 +3,11 @@ import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { startBridge } from '../../../src/addons/mqtt/bridge/bridge.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
-import { createTopics, deleteTopics } from '../../../src/client/admin/admin.ts'
 import { produce } from '../../../src/client/index.ts'
 import { Faults } from '../../../src/testing/faults/faults.ts'
 import { clientOf, passing, recordsOf } from '../../support/broker-client.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { createTopics, deleteTopics } from '../../../src/client/admin/topics.ts'
 import { FakeMqttBroker } from './fake-mqtt-broker.ts'
 
 export const TOPICS = ['doors', 'lamps', 'commands', 'dead']

@@ -1,8 +1,8 @@
 // Tests the built-in MQTT port when partitions are added to a routed Kafka topic.
 import { expect, test } from 'vitest'
-import { createTopics, increasePartitions } from '../../../src/client/admin/admin.ts'
 import { produce } from '../../../src/client/index.ts'
 import { passing, recordsOf, until } from '../../support/broker-client.ts'
+import { createTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { recordsFrom, start } from './own-port.ts'
 
 const KEPT = { clean: false }

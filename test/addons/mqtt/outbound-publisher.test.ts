@@ -1,12 +1,12 @@
 // Tests publishing Kafka records to an external MQTT broker.
 import { describe, expect, test } from 'vitest'
-import { deleteTopics, increasePartitions } from '../../../src/client/admin/admin.ts'
 import { committedOffsets, produce } from '../../../src/client/index.ts'
 import { startBridge } from '../../../src/addons/mqtt/bridge/bridge.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, recordsOf, until } from '../../support/broker-client.ts'
 import { failRequests } from '../../support/failing-requests.ts'
+import { deleteTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { FakeMqttBroker } from './fake-mqtt-broker.ts'
 import { mortal, recordsFrom } from './own-port.ts'
 

@@ -2,9 +2,9 @@
 // A model says which messages each session is owed. Each must arrive once, and no other.
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
-import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin/admin.ts'
 import { passing } from '../../support/broker-client.ts'
 import { seedsOf } from '../../support/seeds.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { start } from './own-port.ts'
 import { historyOf, specsOf, TOPICS } from './route-history.ts'
 

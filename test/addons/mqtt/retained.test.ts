@@ -1,7 +1,6 @@
 // Retained messages on Samsa's own port agree with what live subscribers get.
 import { describe, expect, test } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
-import { createTopics, deleteTopics } from '../../../src/client/admin/admin.ts'
 import { produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { passing, until } from '../../support/broker-client.ts'
 import { recordsFrom, start } from './own-port.ts'
@@ -9,6 +8,7 @@ import type { On } from './statements.ts'
 import type { TestDevice } from './test-device.ts'
 import { sampleOf } from '../../support/sample.ts'
 import { sampleAt } from '../../support/sample-at.ts'
+import { createTopics, deleteTopics } from '../../../src/client/admin/topics.ts'
 
 const flagged = (device: TestDevice) =>
   device.published().map(({ payload, retain }) => `${String(payload)}${retain ? ' retained' : ''}`)

@@ -2,7 +2,6 @@
 // broker, and `onKafka` can start several that share a topic.
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { createTopics } from '../../../src/client/admin/admin.ts'
 import { Client, consume, produce } from '../../../src/client/index.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import type { Network, Socket } from '../../../src/net/network.ts'
@@ -17,6 +16,7 @@ import { callRest } from '../../../src/net/rest/call.ts'
 import { createLogger, silentLogger } from '../../../base/logger.ts'
 import { played } from '../../net/rest/played.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { createTopics } from '../../../src/client/admin/topics.ts'
 
 /**
  * Returns an Avro record schema with these fields. A plain name stands for a string field without a

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test, vi } from 'vitest'
-import { deleteTopics } from '../../../src/client/admin/admin.ts'
 import { passed, played } from '../../net/rest/played.ts'
 import { requesterOf, avro, onKafka, withDefault } from './harness.ts'
 import { fullTest } from '../../support/full-test.ts'
+import { deleteTopics } from '../../../src/client/admin/topics.ts'
 
 const ONE = avro('id')
 const TWO = avro('id', withDefault('note'))

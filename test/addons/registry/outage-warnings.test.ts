@@ -1,9 +1,9 @@
 // The registry logs why it cannot use Kafka.
 import { expect, test } from 'vitest'
-import { deleteTopics } from '../../../src/client/admin/admin.ts'
 import { ClientError } from '../../../src/client/index.ts'
 import { passed, played } from '../../net/rest/played.ts'
 import { failRequests } from '../../support/failing-requests.ts'
+import { deleteTopics } from '../../../src/client/admin/topics.ts'
 import { onKafka } from './harness.ts'
 
 test('logs once that the broker is too old for the election', async () => {

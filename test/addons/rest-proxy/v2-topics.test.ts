@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { increasePartitions } from '../../../src/client/admin/admin.ts'
+import { increasePartitions } from '../../../src/client/admin/topics.ts'
 import { base64, proxied, typeOf } from './harness.ts'
 
 const as = (format) => ({ 'content-type': typeOf(format) })

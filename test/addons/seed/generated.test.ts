@@ -1,6 +1,6 @@
 // Tests the records that a seed generates from its schemas.
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { deleteTopics } from '../../../src/client/admin/admin.ts'
+import { deleteTopics } from '../../../src/client/admin/topics.ts'
 import { Link } from '../../../src/client/index.ts'
 import { load, NOW, startTarget, text } from './harness.ts'
 

@@ -2,18 +2,14 @@
 import { expect, test, vi } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { silentLogger } from '../../../base/logger.ts'
-import {
-  createTopics,
-  deleteGroup,
-  deleteTopics,
-  listGroups,
-} from '../../../src/client/admin/admin.ts'
 import { commitOffsets, committedOffsets, produce } from '../../../src/client/index.ts'
 import { committedOffsetsAndMetadata } from '../../../src/client/admin/group-offsets.ts'
 import { describeTopicConfigs } from '../../../src/client/admin/configs.ts'
 import { lines, load, NOW, startTarget, text } from './harness.ts'
 import { runUntilKilled } from './kill.ts'
 import { SHORT_STRIDE } from '../../support/sample.ts'
+import { deleteGroup, listGroups } from '../../../src/client/admin/groups.ts'
+import { createTopics, deleteTopics } from '../../../src/client/admin/topics.ts'
 
 type Target = Awaited<ReturnType<typeof startTarget>>
 

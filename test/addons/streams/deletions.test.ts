@@ -1,12 +1,12 @@
 // Tests topics that are deleted or recreated while an application is running.
 import { describe, expect, test, vi } from 'vitest'
-import { deleteTopics } from '../../../src/client/admin/admin.ts'
 import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { TopicWatch } from '../../../src/addons/streams/runtime/topic-watch.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 import { acceptanceIn, virtualStage } from './virtual-stage.ts'
 import { fullTest } from '../../support/full-test.ts'
+import { deleteTopics } from '../../../src/client/admin/topics.ts'
 
 const CHANGELOG = 'app-counts-changelog'
 const soon = (check) => vi.waitFor(check, { timeout: 20_000, interval: 10 })

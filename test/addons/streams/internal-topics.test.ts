@@ -1,9 +1,9 @@
 // Internal topics that an earlier run created, when the source or the topology has changed since.
 import { expect, test } from 'vitest'
-import { increasePartitions } from '../../../src/client/admin/admin.ts'
 import { type KStream, Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { PATIENT, stage, text } from './stage.ts'
 import { sampleAt } from '../../support/sample-at.ts'
+import { increasePartitions } from '../../../src/client/admin/topics.ts'
 
 type Stream = KStream<string, string>
 

@@ -17,13 +17,14 @@ import {
 } from '../../../src/addons/streams/index.ts'
 import { formatMetadata } from '../../../src/addons/streams/runtime/commit-metadata.ts'
 import { OPERATIONS, RESOURCE_TYPES } from '../../../src/broker/controller/authorizer.ts'
-import { deleteGroup, deleteTopics, increasePartitions } from '../../../src/client/admin/admin.ts'
 import { Client, commitOffsets, Consumer, KafkaError } from '../../../src/client/index.ts'
 import { partitionOfKey } from '../../../src/client/producer/partitioner.ts'
 import { AT_STAGE, samsa } from './printed-command.ts'
 import { topologyOf } from '../../release/shop-application.ts'
 import { readManual } from '../../support/manual.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
+import { deleteGroup } from '../../../src/client/admin/groups.ts'
+import { deleteTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { GUARANTEES, text } from './stage.ts'
 import {
   acceptanceIn,

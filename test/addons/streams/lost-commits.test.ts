@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { TimeWindows } from '../../../src/addons/streams/index.ts'
-import { deleteTopics } from '../../../src/client/admin/admin.ts'
+import { deleteTopics } from '../../../src/client/admin/topics.ts'
 import { Consumer } from '../../../src/client/index.ts'
 import { text } from './stage.ts'
 import { acceptanceIn, HOUR_MS, virtualStage } from './virtual-stage.ts'

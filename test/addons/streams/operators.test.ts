@@ -1,7 +1,6 @@
 // Tests joins, windows and patterns in cases that a test driver cannot cover: multiple partitions
 // and restarts.
 import { expect, test, vi } from 'vitest'
-import { deleteTopics } from '../../../src/client/admin/admin.ts'
 import {
   JoinWindows,
   Serdes,
@@ -13,6 +12,7 @@ import {
 } from '../../../src/addons/streams/index.ts'
 import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { fullTest } from '../../support/full-test.ts'
+import { deleteTopics } from '../../../src/client/admin/topics.ts'
 
 const slash = (one, other) => `${one}/${other}`
 /**

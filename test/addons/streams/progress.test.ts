@@ -1,11 +1,11 @@
 // Waiting for timestamp order must not starve an input, or queue its records without limit.
 import { describe, expect, test, vi } from 'vitest'
 import { StreamsBuilder } from '../../../src/addons/streams/index.ts'
-import { deleteTopics } from '../../../src/client/admin/admin.ts'
 import { commitOffsets } from '../../../src/client/index.ts'
 import { impatientClock, PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 import { fullTest } from '../../support/full-test.ts'
+import { deleteTopics } from '../../../src/client/admin/topics.ts'
 
 const WAIT = { timeout: 100_000 }
 const START = Date.now()

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { deleteTopics, findGroup } from '../../../src/client/admin/admin.ts'
 import {
   KafkaStreams,
   keyValueStoreBuilder,
@@ -20,6 +19,8 @@ import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { acceptanceIn } from './virtual-stage.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 import { fullTest } from '../../support/full-test.ts'
+import { findGroup } from '../../../src/client/admin/groups.ts'
+import { deleteTopics } from '../../../src/client/admin/topics.ts'
 
 const PROTOCOLS = ['classic', 'streams'] as const
 const CHANGELOG = 'app-counts-changelog'

@@ -1,7 +1,7 @@
 // Tests that restarts of an unchanged job print nothing, whichever of its inputs are idle.
 import { expect, test } from 'vitest'
 import { JoinWindows, keyValueStoreBuilder } from '../../../src/addons/streams/index.ts'
-import { deleteTopics } from '../../../src/client/admin/admin.ts'
+import { deleteTopics } from '../../../src/client/admin/topics.ts'
 import { text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
 

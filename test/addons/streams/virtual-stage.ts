@@ -8,7 +8,6 @@ import {
   StreamsBuilder,
 } from '../../../src/addons/streams/index.ts'
 import { NETWORK } from '../../../src/addons/streams/options.ts'
-import { Coordinator } from '../../../src/client/admin/admin.ts'
 import {
   committedOffsetsAndMetadata,
   consume,
@@ -22,6 +21,7 @@ import { alterTopicConfigs } from '../../../src/client/admin/configs.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
 import { NodeNetwork } from '../../../src/simulation/simulated-network.ts'
 import { startHarness } from '../../client/cluster-harness.ts'
+import { Coordinator } from '../../../src/client/connection/coordinator.ts'
 import { text } from './stage.ts'
 
 export const HOUR_MS = 3_600_000

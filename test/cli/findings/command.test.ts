@@ -16,11 +16,11 @@ import { statusAdder } from '../../../src/cli/groups/status.ts'
 import { bootstrapOf } from '../../../src/cli/shared/connection.ts'
 import type { BrokerDetails } from '../../../src/cli/shared/context.ts'
 import { start, type StartBroker } from '../../../src/cli/start/command.ts'
-import { Coordinator } from '../../../src/client/admin/admin.ts'
 import { connectClient, produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { fakeContext } from '../fake-context.ts'
 import { newTopic } from '../../support/requests.ts'
+import { Coordinator } from '../../../src/client/connection/coordinator.ts'
 
 const clock = systemClock()
 const RECORD = { key: null, value: Buffer.from('a'), timestamp: 0 }

@@ -4,7 +4,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import { retry, sleep } from '../../../base/retry.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
-import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin/admin.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { Client, produce } from '../../../src/client/index.ts'
 import type { Network } from '../../../src/net/network.ts'
 import { CELLS } from './cells.ts'

@@ -2,9 +2,9 @@
 // All other results must arrive. `--brokers=HOST:PORT` uses an existing, empty cluster.
 import path from 'node:path'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { createTopics } from '../../../src/client/admin/admin.ts'
 import { type Client, consume, produce } from '../../../src/client/index.ts'
 import { reached } from '../../support/until.ts'
+import { createTopics } from '../../../src/client/admin/topics.ts'
 import { Child } from './child.ts'
 import { open } from './streams-instances.ts'
 import type { Check, Trial } from './trial.ts'

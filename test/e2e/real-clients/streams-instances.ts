@@ -5,7 +5,6 @@ import path from 'node:path'
 import { systemClock } from '../../../base/clock.ts'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { createTopics } from '../../../src/client/admin/admin.ts'
 import {
   type Client,
   connectClient,
@@ -15,6 +14,7 @@ import {
 } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { sleep, until } from '../../support/until.ts'
+import { createTopics } from '../../../src/client/admin/topics.ts'
 import { Child } from './child.ts'
 import { RELEASE, releasedStreams } from './released-streams.ts'
 import {

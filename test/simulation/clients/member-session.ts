@@ -6,7 +6,7 @@ import type { DraftOf, Read, Shape } from '../../../protocol/schema/field.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
 import type { Client } from '../../../src/client/client.ts'
 import { KafkaError } from '../../../src/client/errors.ts'
-import { COORDINATOR_ERRORS, coordinatorOf } from '../../../src/client/admin/admin.ts'
+import { COORDINATOR_ERRORS, coordinatorOf } from '../../../src/client/connection/coordinator.ts'
 import type { Link } from '../../../src/client/connection/link.ts'
 import { SESSION_TIMEOUT_MS } from '../../../src/simulation/simulation-settings.ts'
 

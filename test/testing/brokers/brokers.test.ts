@@ -5,12 +5,12 @@ import { expect, test, vi } from 'vitest'
 import { PeerError } from '../../../src/net/peer.ts'
 import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import { systemClock } from '../../../base/clock.ts'
-import { listGroups } from '../../../src/client/admin/admin.ts'
 import { commitOffsets, connectClient } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { fullTest } from '../../support/full-test.ts'
 import { sampleOf } from '../../support/sample.ts'
+import { listGroups } from '../../../src/client/admin/groups.ts'
 
 test('records survive the loss of any broker, and clients find the new leader', async () => {
   const kafka = await startKafka({ brokers: 3, topics: { orders: 1 } })

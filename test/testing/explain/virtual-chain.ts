@@ -1,6 +1,5 @@
 // Runs the services of a plan on virtual time, with Samsa's own client.
 import { Codecs } from '../../../protocol/records/index.ts'
-import { createTopics } from '../../../src/client/admin/admin.ts'
 import { Client } from '../../../src/client/client.ts'
 import { Consumer } from '../../../src/client/consumer/consumer.ts'
 import { partitionOfKey } from '../../../src/client/producer/partitioner.ts'
@@ -11,6 +10,7 @@ import { Journal } from '../../../src/testing/clients/journal.ts'
 import { explainWait } from '../../../src/testing/explain/explanation.ts'
 import type { Goal } from '../../../src/testing/explain/headline.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { createTopics } from '../../../src/client/admin/topics.ts'
 import { outcomeOf } from './outcome.ts'
 import {
   DROPPED_KEY,

@@ -5,12 +5,12 @@ import { systemClock } from '../../../base/clock.ts'
 import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { connectClient, consume } from '../../../src/client/index.ts'
-import { coordinatorOf } from '../../../src/client/admin/admin.ts'
 import { commitOffsets } from '../../../src/client/admin/group-offsets.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { subtopology, topologyOf } from '../../broker/coordinator/group/streams/topologies.ts'
 import { codecs } from '../../support/batches.ts'
+import { coordinatorOf } from '../../../src/client/connection/coordinator.ts'
 
 const NO_TASKS = { activeTasks: [], standbyTasks: [], warmupTasks: [] }
 const JOIN = {

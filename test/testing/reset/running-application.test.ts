@@ -7,13 +7,13 @@ import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { Client } from '../../../src/client/index.ts'
-import { coordinatorOf } from '../../../src/client/admin/admin.ts'
 import { Link } from '../../../src/client/connection/link.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { application, PATIENT } from './application.ts'
 import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import { stepUntil } from '../../support/until.ts'
 import { fullTest, sampledTest } from '../../support/full-test.ts'
+import { coordinatorOf } from '../../../src/client/connection/coordinator.ts'
 
 sampledTest(2).each([1, 3])(
   'a consumer at `latest` misses no record after a reset (%i brokers)',

@@ -1,6 +1,5 @@
 // The API v3 routes for consumer groups, their members, assignments and lag.
 import { errors } from '../../../../protocol/errors.ts'
-import { listGroups } from '../../../client/admin/admin.ts'
 import { LAST_STABLE } from '../../../client/readers/consume.ts'
 import type { DescribedGroup, DescribedMember } from '../../../client/admin/describe-groups.ts'
 import {
@@ -14,6 +13,7 @@ import { topicOffsets } from '../../../client/admin/topic-offsets.ts'
 import { formatTopicPartition, type TopicPartition } from '../../../client/topic-partition.ts'
 import { json, type ServedResponse } from '../../../net/rest/exchange.ts'
 import { byText, reject } from '../call.ts'
+import { listGroups } from '../../../client/admin/groups.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
 
 type Group = DescribedGroup & { readonly coordinator: number }

@@ -1,7 +1,6 @@
 // Deletes what an application has stored, so that its next run processes the input from the start.
 import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { deleteGroup, deleteTopics, findGroup } from '../../../client/admin/admin.ts'
 import {
   type Client,
   committedOffsetsAndMetadata,
@@ -10,6 +9,8 @@ import {
 } from '../../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
+import { deleteGroup, findGroup } from '../../../client/admin/groups.ts'
+import { deleteTopics } from '../../../client/admin/topics.ts'
 import { parseMetadata } from './commit-metadata.ts'
 import { findRecord } from './evidence.ts'
 import { layoutOf } from './last-run/layout.ts'

@@ -2,11 +2,11 @@
 // internal topics.
 import { DeleteRecords } from '../../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { createTopics } from '../../../client/admin/admin.ts'
 import { type Client, hasCode, KafkaError } from '../../../client/index.ts'
 import { printedCommand } from '../../../client/printed-command.ts'
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
+import { createTopics } from '../../../client/admin/topics.ts'
 import type { InternalTopic, Names } from './plan.ts'
 
 /** The old results would otherwise stay among the new ones. */

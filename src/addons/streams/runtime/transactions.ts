@@ -3,7 +3,6 @@ import { InitProducerId } from '../../../../protocol/api/22-init-producer-id.ts'
 import { TxnOffsetCommit } from '../../../../protocol/api/28-txn-offset-commit.ts'
 import { RESOURCE_BROKER } from '../../../../protocol/codes.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { createTopics } from '../../../client/admin/admin.ts'
 import { describeConfigs } from '../../../client/admin/configs.ts'
 import {
   type Client,
@@ -18,6 +17,7 @@ import { TRANSACTION_TIMEOUT_MS } from '../../../client/producer/transactional-p
 import { StreamsError } from '../errors.ts'
 import type { KafkaStreamsOptions } from '../options.ts'
 import type { Topology } from '../topology.ts'
+import { createTopics } from '../../../client/admin/topics.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import { endOf } from './restore.ts'
 

@@ -11,7 +11,6 @@ import { DeleteTopics } from '../../../../protocol/api/20-delete-topics.ts'
 import { DeleteRecords } from '../../../../protocol/api/21-delete-records.ts'
 import { applySeed } from '../../../../src/addons/seed/apply.ts'
 import { StreamsBuilder } from '../../../../src/addons/streams/index.ts'
-import { deleteGroup, increasePartitions } from '../../../../src/client/admin/admin.ts'
 import {
   commitOffsets,
   committedOffsets,
@@ -24,6 +23,8 @@ import { newTopic } from '../../../support/requests.ts'
 import { seedsOf } from '../../../support/seeds.ts'
 import { exportFiles, load } from '../../seed/harness.ts'
 import { crashAtWrite, DAY_MS, HOUR_MS, type VirtualStage, virtualStage } from '../virtual-stage.ts'
+import { deleteGroup } from '../../../../src/client/admin/groups.ts'
+import { increasePartitions } from '../../../../src/client/admin/topics.ts'
 import { define, EDITS, type Event, type Job, jobOf, modelOf, newKey, pick } from './changed-job.ts'
 
 const KEYS = Array.from({ length: 8 }, (_, i) => `key-${i}`)

@@ -6,12 +6,13 @@
 // had no offsets, so state counts as evidence only if nothing else can have written it. Offsets
 // that were deleted for only some partitions of a topic are not detected.
 import { errors } from '../../../../../protocol/errors.ts'
-import { Coordinator, findGroup } from '../../../../client/admin/admin.ts'
 import { fetchStableOffsets } from '../../../../client/admin/group-offsets.ts'
 import { hasCode, LATEST, topicOffsets } from '../../../../client/index.ts'
 import { checksumOf, parseMetadata } from '../commit-metadata.ts'
 import { findRecord } from '../evidence.ts'
 import { listOf } from '../waits.ts'
+import { findGroup } from '../../../../client/admin/groups.ts'
+import { Coordinator } from '../../../../client/connection/coordinator.ts'
 import { type Change, commitsOf, type Comparison } from './comparison.ts'
 
 const TABLE_SOURCE = /^(KTABLE-SOURCE|KSTREAM-TOTABLE)-/

@@ -1,0 +1,79 @@
+// Routes the admin requests that go to all brokers or to the controller. Errors for individual
+// resources are returned as Kafka error codes, and the caller turns them into messages.
+import { Backoff } from '../../../base/retry.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { Client } from '../client.ts'
+import { KafkaError } from '../errors.ts'
+
+/** The result of an admin request for one topic or group. */
+export interface AdminResult {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+}
+
+export interface TopicResult extends AdminResult {
+  readonly name: string
+}
+
+/**
+ * How a cluster-wide listing handles a broker that is down or is still loading its coordinators.
+ * 'whole' retries for the request timeout, and 'partial' omits the entries of those brokers. A
+ * set works like 'partial', and receives the node ids of those brokers.
+ */
+export type Completeness = 'whole' | 'partial' | Set<number>
+
+export function sendToAllNodes<Response extends { readonly errorCode: number }>(
+  client: Client,
+  completeness: Completeness,
+  what: string,
+  send: (to: number) => Promise<Response>,
+): Promise<{ readonly node: number; readonly response: Response }[]> {
+  const call = async (node: number) => {
+    const response = await (completeness === 'whole'
+      ? send(node)
+      : send(node).catch(() => undefined))
+    if (completeness === 'whole' && response!.errorCode !== errors.NONE)
+      throw new KafkaError(response!.errorCode, what)
+    if (typeof completeness === 'object' && response?.errorCode !== errors.NONE)
+      completeness.add(node)
+    return response === undefined ? [] : [{ node, response }]
+  }
+  const attempt = async () => {
+    const { brokers } = await client.metadata([])
+    return (await Promise.all(brokers.map(({ nodeId }) => call(nodeId)))).flat()
+  }
+  return client.retry(attempt, { isRetriable: (error) => client.isTransient(error) })
+}
+
+/**
+ * Sends a request that the controller must handle. In KRaft mode any broker forwards it. In
+ * ZooKeeper mode the broker returns NOT_CONTROLLER, and the request is resent to the controller.
+ * Topics that exceed controller_mutation_rate are resent too, until none has succeeded for the
+ * request timeout.
+ */
+export async function sendToController<
+  Topic extends { readonly name: string },
+  Result extends TopicResult,
+>(
+  client: Client,
+  topics: readonly Topic[],
+  send: (to: 'any' | 'controller', topics: readonly Topic[]) => Promise<readonly Result[]>,
+): Promise<readonly Result[]> {
+  const newBackoff = () => new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
+  let backoff = newBackoff()
+  const results = new Map<string, Result>()
+  const failedWith = (...codes: number[]): Topic[] =>
+    topics.filter(({ name }) => codes.includes(results.get(name)?.errorCode ?? errors.NONE))
+  let to: 'any' | 'controller' = 'any'
+  let left = topics
+  do {
+    if (to === 'controller') await client.metadata([])
+    for (const result of await send(to, left)) results.set(result.name, result)
+    if (failedWith(errors.NOT_CONTROLLER).length > 0) to = 'controller'
+    const rejected = failedWith(errors.NOT_CONTROLLER, errors.THROTTLING_QUOTA_EXCEEDED)
+    if (rejected.length < left.length) backoff = newBackoff()
+    left = rejected
+  } while (left.length > 0 && (await backoff.wait()))
+  for (const { name } of topics) client.invalidateTopic(name)
+  return [...results.values()]
+}
