@@ -3,6 +3,7 @@
 import type { OutgoingRecord } from '../../client/index.ts'
 import { InvalidRecord, messagesOfFile, type RegisteredSchema } from '../registry/serde/index.ts'
 import { messagesOf } from '../registry/serde/record-codec.ts'
+import { PARTS, subjectOf } from '../registry/serde/schema-choice.ts'
 import { SCHEMA_HEADERS } from '../registry/serde/wire.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { Encoder, Encoders, SchemaInfo, SchemaFile, SchemaName } from './contract.ts'
@@ -19,10 +20,10 @@ export async function encodeRecords(
   encoders: Encoders,
 ): Promise<readonly OutgoingRecord[]> {
   let all = records
-  for (const part of ['key', 'value'] as const) {
+  for (const part of PARTS) {
     const encoder = encoders[part]
     if (encoder === undefined) continue
-    const writer = await writerOf(session, encoder, `${topic}-${part}`)
+    const writer = await writerOf(session, encoder, subjectOf(topic, part))
     all = all.map((record, index) => {
       const text = record[part]
       if (text === null) return record

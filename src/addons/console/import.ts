@@ -9,6 +9,10 @@ import { parseForm } from '../record-files/form.ts'
 import { fileReader, type ReadOptions } from '../record-files/record-file.ts'
 import { avroValues } from '../registry/serde/avro-values.ts'
 import { InvalidRecord, InvalidSchema } from '../registry/serde/index.ts'
+import { chooseMessage, messagesOf } from '../registry/serde/record-codec.ts'
+import { subjectOf } from '../registry/serde/schema-choice.ts'
+import { EncodingError, TopicEncoder } from '../registry/serde/topic-encoder.ts'
+import { columnTypesOf } from '../seed/column-types.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import { ConsoleError } from './errors.ts'
 import type {
@@ -17,9 +21,9 @@ import type {
   ParsedImport,
   ParseImportRequest,
 } from './import-contract.ts'
-import { ImportEncoder } from './import-schemas.ts'
 import type { ChunkParser } from './import-uploads.ts'
 import { contentOf } from './previews.ts'
+import { NO_REGISTRY } from './schemas.ts'
 
 /** A small chunk of a compressed Avro file can hold very many records. */
 const MAX_RESPONSE_RECORDS = 4000
@@ -70,8 +74,8 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
   const { format } = options.form
   const nowMs = session.options.clock.now()
   const notices: string[] = []
-  const encoder = new ImportEncoder(session.schemas, file.topic, (notice) => notices.push(notice))
-  const schemaTypes = format === 'table' ? await encoder.columnTypes() : undefined
+  const encoder = importEncoder(session, file.topic, notices)
+  const schemaTypes = format === 'table' ? await columnTypes(encoder) : undefined
   const warn: Warn = (message, line) => notices.push(`Line ${line}: ${message}`)
   const onColumns = (names: readonly string[]): void => void notices.push(columnsNotice(names))
   const read = fileReader({ ...options, schemaTypes, warn, onColumns })
@@ -99,7 +103,7 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
       const records: ImportedRecord[] = []
       for (const entry of nextRecords()) {
         records.push(
-          importedRecord(format === 'lines' ? entry : await encoder.encode(entry), nowMs),
+          importedRecord(format === 'lines' ? entry : await encoded(entry, encoder), nowMs),
         )
       }
       return { records, notices: notices.splice(0), hasMore: entries !== undefined }
@@ -109,6 +113,42 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
       const message = (line === undefined ? '' : `Line ${line}: `) + error.withoutLine
       return { records: [], notices, hasMore: false, failure: { message, fix, otherFix, problem } }
     }
+  }
+}
+
+function importEncoder(
+  { schemas }: ClusterSession,
+  topic: string,
+  notices: string[],
+): TopicEncoder {
+  const { records } = schemas
+  return new TopicEncoder({
+    topic,
+    registry: records ? { open: () => Promise.resolve(records) } : { advice: NO_REGISTRY },
+    onTopicSchema: (part) =>
+      notices.push(
+        `JSON ${part}s are encoded with the latest schema of ${subjectOf(topic, part)}.`,
+      ),
+  })
+}
+
+/** Returns the types of a table's columns, if the topic has a subject. */
+async function columnTypes(encoder: TopicEncoder): Promise<ReadOptions['schemaTypes']> {
+  const writer = await encoder.topicWriter('value').catch((error: unknown) => {
+    throw error instanceof EncodingError ? new ConsoleError(error.message, 502) : error
+  })
+  return writer && columnTypesOf({ chooseMessage, messagesOf }, writer.registered.schema, undefined)
+}
+
+/** Rejects with ImportFormatError. */
+async function encoded(entry: FileRecord, encoder: TopicEncoder): Promise<FileRecord> {
+  await encoder.prepare(entry)
+  try {
+    const { key, value, headers } = encoder.encode(entry, entry.isText)
+    const field = (bytes: Uint8Array | null) => ({ bytes, json: undefined, isDecoded: false })
+    return { ...entry, key: field(key), value: field(value), headers }
+  } catch (error) {
+    throw error instanceof EncodingError ? new ImportFormatError(error.message, entry.line) : error
   }
 }
 

@@ -4,6 +4,7 @@ import { ownValue } from '../../../base/own-value.ts'
 import type { Client } from '../../client/index.ts'
 import type { RecordCodec, RegistryOptions } from '../registry/serde/index.ts'
 import { codecOfFile, RegistryClient, SchemaRecords } from '../registry/serde/index.ts'
+import { SchemaCache } from '../registry/serde/schema-cache.ts'
 import type { Decoder, Decoders, SchemaFile } from './contract.ts'
 import { PLAIN_CODECS } from './plain-codecs.ts'
 import { ConsoleError, errorMessageOf } from './errors.ts'
@@ -15,7 +16,9 @@ import { ConsoleError, errorMessageOf } from './errors.ts'
 const REQUEST_TIMEOUT_MS = 4000
 /** The maximum number of cached schema files, and of decoder settings stored for downloads. */
 const MAX_CACHE_ENTRIES = 8
-const MAX_TOPICS = 10_000
+
+export const NO_REGISTRY =
+  'No schema registry is configured. Start the console with --schema-registry URL.'
 
 /** A codec that needs no registry. */
 export interface Codec extends RecordCodec {
@@ -26,44 +29,31 @@ export interface Codec extends RecordCodec {
 }
 
 export class Schemas {
-  /** Undefined if no registry is configured. */
-  records: SchemaRecords | undefined
-  readonly #registry: RegistryOptions | undefined
-  /** The IDs of the topics whose records were decoded with the cached schemas. */
-  readonly #topicIds = new Map<string, string>()
+  readonly #cache: SchemaCache | undefined
   /** The codecs of recently added schema files, oldest first. */
   readonly #files = new Map<string, Codec>()
   readonly #savedDecoders = new Map<string, Decoders>()
 
   /** Throws RegistryError if the registry's URL is invalid. */
   constructor(registry: RegistryOptions | undefined) {
-    this.#registry = registry && { timeoutMs: REQUEST_TIMEOUT_MS, ...registry }
-    this.#clearCache()
+    const options = registry && { timeoutMs: REQUEST_TIMEOUT_MS, ...registry }
+    this.#cache = options && new SchemaCache(() => new SchemaRecords(new RegistryClient(options)))
   }
 
-  /**
-   * Drops the cached schemas if a topic has a new ID. The cluster may have been replaced, and its
-   * registry then uses the same schema IDs for other schemas.
-   */
+  /** Undefined if no registry is configured. */
+  get records(): SchemaRecords | undefined {
+    return this.#cache?.records
+  }
+
+  /** Drops the cached schemas if the topic has a new ID. */
   checkTopic(topic: string, client: Client): void {
-    const id = client.cachedTopic(topic)?.topicId
-    const known = this.#topicIds.get(topic)
-    if (id === undefined || id === known) return
-    if (known !== undefined || this.#topicIds.size === MAX_TOPICS) this.#clearCache()
-    this.#topicIds.set(topic, id)
-  }
-
-  #clearCache(): void {
-    this.#topicIds.clear()
-    this.records = this.#registry && new SchemaRecords(new RegistryClient(this.#registry))
+    this.#cache?.checkTopic(topic, client.cachedTopic(topic)?.topicId)
   }
 
   /** Throws ConsoleError if no registry is configured. */
   registry(): SchemaRecords {
     if (this.records !== undefined) return this.records
-    throw new ConsoleError(
-      'No schema registry is configured. Start the console with --schema-registry URL.',
-    )
+    throw new ConsoleError(NO_REGISTRY)
   }
 
   /** Returns the codec for a decoder. Throws ConsoleError or InvalidSchema. */

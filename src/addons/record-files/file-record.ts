@@ -92,25 +92,3 @@ function bytesOf(part: Part): Buffer | null {
   if ('base64' in part) return Buffer.from(part.base64, 'base64')
   return Buffer.from('json' in part ? part.json : part.text)
 }
-
-/**
- * Encodes JSON with a schema. A string can be the value itself or the value's JSON, and the schema
- * decides which it is. `encode` and this function return the reason if the JSON does not match.
- */
-export function encodeJson(
-  json: string,
-  isText: boolean,
-  encode: (json: string) => Buffer | string,
-): Buffer | string {
-  const text = json.startsWith('"') ? (JSON.parse(json) as string) : undefined
-  const readings = text === undefined ? [json] : [json, text]
-  const looksLikeJson = /^\s*[[{]/.test(text ?? '')
-  if (looksLikeJson && isText) readings.reverse()
-  let problem: string | undefined
-  for (const reading of readings) {
-    const result = encode(reading)
-    if (typeof result !== 'string') return result
-    if (problem === undefined || (looksLikeJson && reading === text)) problem = result
-  }
-  return problem!
-}

@@ -10,7 +10,7 @@ import type {
 } from '../registry/serde/index.ts'
 import { DEFAULT_LEVEL, type Formats, incompatibilityOf } from './compatibility.ts'
 import type { ExportedFiles } from './export-files.ts'
-import type { SchemaSelector } from './schema-catalog.ts'
+import type { SchemaSelector } from '../registry/serde/schema-choice.ts'
 import { withoutContext } from '../registry/serde/contexts.ts'
 import { prefixLength, schemaKeyOf } from '../registry/serde/wire.ts'
 

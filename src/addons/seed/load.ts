@@ -10,6 +10,7 @@ import { loadConfig } from '../../config/load.ts'
 import { rewrapFailure } from '../../../base/failure-kind.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { validateTopicConfig, validateTopicConfigs } from '../../config/topic.ts'
+import { subjectOf } from '../registry/serde/schema-choice.ts'
 import { readAcls, readUsers } from './access-fields.ts'
 import { type Field, parseYaml, suggestion } from './field.ts'
 import { SeedFolder, textOfFile } from './folder.ts'
@@ -142,7 +143,7 @@ async function readTopic(
   const acceptsOld =
     config.has('message.timestamp.before.max.ms') ||
     (!config.has('message.timestamp.type') && setting('message.timestamp.type') === 'LogAppendTime')
-  const valueSchema = catalog.topicDefault(fields.valueSchema, `${name}-value`)
+  const valueSchema = catalog.topicDefault(fields.valueSchema, subjectOf(name, 'value'))
   const rules: TopicRules = {
     name,
     partitions,
@@ -150,9 +151,9 @@ async function readTopic(
     maxBatchBytes: Number(setting('max.message.bytes')),
     maxFutureMs: Number(setting('message.timestamp.after.max.ms')),
     maxPastMs: acceptsOld ? Infinity : Number(setting('message.timestamp.before.max.ms')),
-    keySchema: catalog.topicDefault(fields.keySchema, `${name}-key`),
+    keySchema: catalog.topicDefault(fields.keySchema, subjectOf(name, 'key')),
     valueSchema,
-    freeSubject: (valueSchema ?? fields.valueSchema) ? undefined : `${name}-value`,
+    freeSubject: (valueSchema ?? fields.valueSchema) ? undefined : subjectOf(name, 'value'),
   }
   return {
     name,

@@ -10,17 +10,18 @@ import {
   timestampWarning,
 } from '../record-files/fields.ts'
 import { innerArrayAdvice } from '../record-files/inner-array.ts'
+import { chooseSchema, encodeJson, type Part } from '../registry/serde/schema-choice.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import { type Field, suggestion } from './field.ts'
 import type { Formats } from './compatibility.ts'
-import { encodeJson, type FileRecord, recordOfJson } from '../record-files/file-record.ts'
+import { type FileRecord, recordOfJson } from '../record-files/file-record.ts'
 import type { SeedFolder } from './folder.ts'
 import { isGenerated, readGenerated } from './generated-source.ts'
 import { recordCountLimit } from './heap-limits.ts'
 import { maxSizeOf } from './partitioning.ts'
 import { fileReader } from '../record-files/record-file.ts'
 import { failureOf, isInlineRecord, readSource, type RecordSource } from './record-source.ts'
-import type { Encoder, SchemaCatalog, SchemaSelector } from './schema-catalog.ts'
+import type { Encoder, SchemaCatalog } from './schema-catalog.ts'
 import {
   type Generation,
   MAX_SEED_BYTES,
@@ -63,14 +64,14 @@ interface GeneratedRun {
   readonly recordAt: (index: number, nowMs: number) => SeedRecord
 }
 
-type Part = 'key' | 'value'
-
 const SCHEMA_FIELDS = { key: 'keySchema', value: 'valueSchema' } as const
 /**
  * The fields allowed in `keySchema` and `valueSchema`. They include `id`, `type` and `name`,
  * because `samsa consume --json` prints those.
  */
 const SELECTOR_FIELDS = ['subject', 'version', 'message', 'id', 'type', 'name', 'encoded']
+/** Stands for the schema of a topic that has none. */
+const NO_SCHEMA = { subject: '' }
 const NO_HEADERS: SeedRecord['headers'] = []
 const RECORDS_PER_PROGRESS = 250_000
 
@@ -238,41 +239,43 @@ export class RecordLoader {
    * Returns the schema encoder for a key or value, or undefined if it is stored without encoding.
    */
   #encoderOf(entry: FileRecord, part: Part, ofTopic: Encoder | undefined): Encoder | undefined {
-    const name = SCHEMA_FIELDS[part]
-    const given = entry[part].schema
-    if (given === undefined && ofTopic === undefined) return undefined
-    const { json } = entry[part]
-    if (given === undefined) return json === undefined ? undefined : ofTopic
-    if (given === null) return undefined
-    const reject = (why: string): never => fail(entry, name, why)
-    if (!isObject(given))
-      return reject(
-        'Expected an object that names the subject of a schema, such as ' +
-          '{"subject": "orders-value"}, or null for no schema.',
-      )
-    if (json === undefined) return undefined
-    const unknown = Object.keys(given).find((key) => !SELECTOR_FIELDS.includes(key))
-    if (unknown !== undefined) {
-      reject(`Unknown field ${unknown}. ${suggestion(unknown, SELECTOR_FIELDS)}`)
-    }
-    const inherited = given['subject'] === undefined ? ofTopic?.selector : undefined
-    const printed = given['type'] === 'PROTOBUF' ? given['name'] : undefined
-    const { subject = inherited?.subject, version = inherited?.version } = given
-    const { message = printed ?? inherited?.message } = given
-    if (typeof subject !== 'string') {
-      return reject(
-        `Cannot tell which schema to use. Add a "subject" field to ${name} in this record, ` +
-          `or set ${name} for the topic in seed.yaml.`,
-      )
-    }
-    if (version !== undefined && !(Number.isInteger(version) && Number(version) > 0)) {
-      reject('The schema version must be a positive integer.')
-    }
-    if (message !== undefined && typeof message !== 'string') {
-      return reject('The "message" field (the name of a Protobuf message type) must be a string.')
-    }
-    const selector = { subject, version, message } as SchemaSelector
-    return this.#catalog.encoder(selector, reject)
+    const content = entry[part]
+    if (content.schema === undefined && ofTopic === undefined) return undefined
+    const inherited = ofTopic?.selector ?? NO_SCHEMA
+    const reject = (why: string): never => fail(entry, SCHEMA_FIELDS[part], why)
+    checkSelector(content, reject)
+    const selector = chooseSchema(content, { selector: inherited, covers: 'all' })
+    if (selector === undefined) return undefined
+    if (selector === inherited) return ofTopic
+    if (selector.subject !== NO_SCHEMA.subject) return this.#catalog.encoder(selector, reject)
+    return reject(
+      `Cannot tell which schema to use. Add a "subject" field to ${SCHEMA_FIELDS[part]} in this ` +
+        `record, or set ${SCHEMA_FIELDS[part]} for the topic in seed.yaml.`,
+    )
+  }
+}
+
+function checkSelector(content: FileRecord[Part], reject: (why: string) => never): void {
+  const given = content.schema
+  if (given === undefined || given === null) return
+  if (!isObject(given)) {
+    reject(
+      'Expected an object that names the subject of a schema, such as ' +
+        '{"subject": "orders-value"}, or null for no schema.',
+    )
+  }
+  if (content.json === undefined) return
+  const unknown = Object.keys(given).find((key) => !SELECTOR_FIELDS.includes(key))
+  if (unknown !== undefined) {
+    reject(`Unknown field ${unknown}. ${suggestion(unknown, SELECTOR_FIELDS)}`)
+  }
+  const { subject = '', version = 1, message = '' } = given
+  if (typeof subject !== 'string') reject('The "subject" field must be a string.')
+  if (!(Number.isInteger(version) && Number(version) > 0)) {
+    reject('The schema version must be a positive integer.')
+  }
+  if (typeof message !== 'string') {
+    reject('The "message" field (the name of a Protobuf message type) must be a string.')
   }
 }
 

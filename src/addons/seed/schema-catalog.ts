@@ -2,6 +2,7 @@
 import { LEVELS } from '../registry/config.ts'
 import type { ResolvedReference, SchemaType } from '../registry/formats/format.ts'
 import { isLikeVersion7 } from '../registry/release.ts'
+import type { SchemaSelector } from '../registry/serde/schema-choice.ts'
 import { ImportFormatError } from '../record-files/fields.ts'
 import type { ColumnType } from '../record-files/table-cells.ts'
 import { avroSchemaOf, isAvroFile } from '../record-files/avro-file.ts'
@@ -12,16 +13,8 @@ import { type SeedFile, type SeedFolder, textOfFile } from './folder.ts'
 import type { SeedSchema } from './seed.ts'
 import { wrappedSchema } from './wrapped-schema.ts'
 
-/** Selects a schema of the seed. Versions count from 1 in the order of seed.yaml. */
-export interface SchemaSelector {
-  readonly subject: string
-  /** Default: the last version. */
-  readonly version?: number | undefined
-  /** The Protobuf message type. Default: the first in the schema. */
-  readonly message?: string | undefined
-}
-
 export interface Encoder {
+  /** Versions count from 1 in the order of seed.yaml. */
   readonly selector: SchemaSelector
   readonly schema: SeedSchema
   /** Returns the bytes, with schema ID 0 in their prefix, or the reason why the JSON is invalid. */

@@ -12,7 +12,8 @@ import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
 import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { integerOption } from '../shared/option-values.ts'
-import { READING_OPTIONS, recordReader } from '../shared/record-schemas.ts'
+import { type ReaderOptions, recordReader } from '../shared/record-reader.ts'
+import { READING_OPTIONS } from '../shared/record-schemas.ts'
 import { stopSignalWithHint } from '../shared/signal-exit.ts'
 import { CONSUME_ALIASES } from './aliases.ts'
 import { FILTER_OPTIONS, parseFilter } from './filter.ts'
@@ -102,6 +103,10 @@ export const consumeDeclaration = {
       value: 'N',
       doc: 'Stop after N records (default: no limit)',
     },
+    raw: {
+      type: 'boolean',
+      doc: 'Print the stored bytes of keys and values. Schemas then apply only to --filter',
+    },
     ...FILTER_OPTIONS,
     ...READING_OPTIONS,
   },
@@ -139,7 +144,7 @@ export async function consume(context: CommandContext, words: readonly string[])
   const filter = await parseFilter(context, options, follow)
   const reader = await recordReader(
     context,
-    await withOwnRegistry(context, options),
+    await readerOptions(context, options),
     format === 'json' || format.showsKeys,
     filter,
   )
@@ -151,6 +156,7 @@ export async function consume(context: CommandContext, words: readonly string[])
   if (follow) void context.outputClosed?.().then(() => stopping.abort())
   const connected = withCommandConfig(context, options['command-config'])
   return withClient(connected, options['bootstrap-server'], async (client) => {
+    reader.watch(client)
     const reading = { context, client, printer, selection, start, follow, wait, committed, signal }
     try {
       const topics = await selectTopics(reading)
@@ -174,11 +180,16 @@ function formatOf({ json, format, 'key-separator': separator }: Options): Templa
   throw usageFailure(`Cannot use --format with --${json ? 'json' : 'key-separator'}.`)
 }
 
-/** Decodes with the broker's own registry only for a terminal, because a pipe needs the bytes. */
-async function withOwnRegistry(context: CommandContext, options: Options) {
+/**
+ * Without a schema option, the broker's own registry decodes the records. A dump, which is --json
+ * into a pipe or a file, keeps the bytes, so that `samsa produce --json` can restore them.
+ */
+async function readerOptions(context: CommandContext, options: Options): Promise<ReaderOptions> {
   const hasSchema = options['schema-registry'] ?? options['value-schema'] ?? options['key-schema']
-  if (hasSchema !== undefined || !context.isOutputTerminal) return options
-  return { ...options, 'schema-registry': await ownRegistryUrl(context, options), isImplied: true }
+  if (hasSchema !== undefined) return { ...options, keepsBytes: options.raw }
+  const keepsBytes = options.raw || (options.json && !context.isOutputTerminal)
+  const url = await ownRegistryUrl(context, options)
+  return { ...options, 'schema-registry': url, isImplied: true, keepsBytes }
 }
 
 /**

@@ -5,7 +5,7 @@ import { printableLines } from '../../../base/printable.ts'
 import type { RecordMatcher } from '../../addons/record-search/matcher.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
-import type { ShownRecord } from '../shared/record-schemas.ts'
+import type { ShownRecord } from '../shared/record-reader.ts'
 
 export const FILTER_OPTIONS = {
   filter: {

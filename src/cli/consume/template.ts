@@ -4,7 +4,7 @@ import { ownValue } from '../../../base/own-value.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { Binary } from '../../../protocol/records/binary.ts'
 import type { Writer } from '../../../protocol/wire/writer.ts'
-import type { ShownRecord } from '../shared/record-schemas.ts'
+import type { ShownRecord } from '../shared/record-reader.ts'
 
 /** A string is a binary string, so it suits only ASCII text. */
 type Piece = (record: ShownRecord, topic: string) => Binary | null

@@ -20,7 +20,7 @@ import { sendInput } from '../shared/send-input.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
 import { PRODUCE_ALIASES } from './aliases.ts'
 import { DeferredStop } from './deferred-stop.ts'
-import { Encoders } from './encoders.ts'
+import { openEncoders } from './encoders.ts'
 import { checkFile } from './file-check.ts'
 import { fileRecords, type ReadOutcome } from './file-input.ts'
 import { FORMAT_OPTIONS, formOf } from './form-options.ts'
@@ -130,9 +130,9 @@ export async function produce(context: CommandContext, words: readonly string[])
     withCommandConfig(context, options['command-config']),
     options['bootstrap-server'],
     async (client: Client) => {
-      const encoders = await Encoders.open(context, { topic, options, impliedRegistry })
+      const encoders = await openEncoders(context, { topic, options, impliedRegistry })
       const { writers } = encoders
-      const applyOptions = withFixedKey(placeRecord, options.key, writers)
+      const applyOptions = await withFixedKey(placeRecord, options.key, encoders)
       const lookUpLimits = () => topicLimitsOf(client, topic, sending.compression)
       const lookUpSizeLimit = async () => (await lookUpLimits()).maxBytes
       const outcome: ReadOutcome = {}
@@ -161,7 +161,7 @@ export async function produce(context: CommandContext, words: readonly string[])
       }
       if (generation)
         return send(
-          generatedRecords(context, generation, writers!, keys),
+          generatedRecords(context, generation, writers, keys),
           generatedPreview(generation),
         )
       const reading = { encoders, lookUpSizeLimit, outcome }

@@ -1,114 +1,162 @@
-// Chooses the schema with which `samsa produce` encodes a key or value. An option that names one
-// comes first, then the schema that a dump has recorded, and then the subject TOPIC-value.
-import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
-import type { RecordCodec, RegistryClient } from '../../addons/registry/serde/index.ts'
-import type { ParsedField } from '../../client/records/record-json.ts'
+// Turns the schema options of `samsa produce` into the encoder of its topic.
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import type { RegisteredSchema, RegistryClient } from '../../addons/registry/serde/index.ts'
+import { type Part, subjectOf } from '../../addons/registry/serde/schema-choice.ts'
+import { isSchemaError, SUBJECT_NOT_FOUND } from '../../addons/registry/serde/schema-errors.ts'
+import { EncodingError, TopicEncoder } from '../../addons/registry/serde/topic-encoder.ts'
+import { columnTypesOf } from '../../addons/seed/column-types.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { isSchemaError, type SchemaWriters, schemaWriters } from '../shared/record-schemas.ts'
+import { asFailure, fileCodec, type Formats, openSchemas } from '../shared/record-schemas.ts'
+import { SCHEMA_ID, type SchemaOptions, type SchemaWriter } from '../shared/record-schemas.ts'
+import { isSchemaText, schemaOfFile, unresolvedNameIn } from '../shared/schema-files.ts'
+import { withReferences } from '../shared/schema-files.ts'
 
-type Part = 'key' | 'value'
-type Options = Parameters<typeof schemaWriters>[1]
-type Writer = Pick<RecordCodec, 'encode'>
+/** A writer is undefined if that part has no schema. */
+export type SchemaWriters = Readonly<Record<Part, SchemaWriter | undefined>>
+
+export interface Encoders {
+  readonly topic: TopicEncoder
+  /** The schemas that are known before the first record, for tables and generated records. */
+  readonly writers: SchemaWriters
+}
 
 interface Settings {
   readonly topic: string
-  readonly options: Options
+  readonly options: SchemaOptions
   /** The URL of the broker's own registry, if no option has asked for a schema. */
   readonly impliedRegistry: string | undefined
 }
 
-const SUBJECT_NOT_FOUND = 40_401
-const STRUCTURED = /^\s*[[{]/
-/** A dump has few schemas, but its descriptions can contain anything. */
-const MAX_DESCRIBED_SCHEMAS = 1000
+const NO_REGISTRY =
+  "It was decoded to JSON by 'samsa consume' and must be encoded again. Pass " +
+  "--schema-registry URL, or run 'samsa consume' with --raw to copy the original bytes."
 
-export class Encoders {
-  /** The encoders that the options or the subject select. */
-  readonly writers: SchemaWriters | undefined
-  readonly #context: CommandContext
-  readonly #settings: Settings
-  readonly #described = new Map<string, Writer | Error>()
-
-  private constructor(context: CommandContext, settings: Settings, writers?: SchemaWriters) {
-    this.writers = writers
-    this.#context = context
-    this.#settings = settings
+/**
+ * An option that names a schema applies to every record. With --schema-registry alone, TOPIC-value
+ * must exist and encodes all values. Rejects with StartFailure.
+ */
+export async function openEncoders(context: CommandContext, settings: Settings): Promise<Encoders> {
+  const { topic, impliedRegistry } = settings
+  const options =
+    impliedRegistry === undefined ? settings.options : { 'schema-registry': impliedRegistry }
+  const opened = await openSchemas(context, options)
+  if (opened?.connect === undefined) {
+    const writerOf = (part: Part) => opened && fileCodec(context, opened.formats, options, part)
+    const writers = { key: writerOf('key'), value: writerOf('value') }
+    const registry = { advice: NO_REGISTRY }
+    return { topic: new TopicEncoder({ topic, registry, fixed: writers }), writers }
   }
-
-  /** Rejects with StartFailure. */
-  static async open(context: CommandContext, settings: Settings): Promise<Encoders> {
-    const { topic, options, impliedRegistry: url } = settings
-    if (url !== undefined && !(await hasSubject(context, url, `${topic}-value`)))
-      return new Encoders(context, settings)
-    const selected = url === undefined ? options : { 'schema-registry': url }
-    return new Encoders(context, settings, await schemaWriters(context, selected, topic))
-  }
-
-  /** Returns the encoders for a plain line with this value. */
-  forLine(value: Uint8Array | null): SchemaWriters | undefined {
-    if (this.writers === undefined || this.#settings.impliedRegistry === undefined)
-      return this.writers
-    return value !== null && STRUCTURED.test(Buffer.from(value).toString())
-      ? this.writers
-      : undefined
-  }
-
-  /** Returns 'unknown' if `lookUp` must be called first, and an error if that has failed. */
-  forField(part: Part, field: ParsedField): Writer | Error | 'unknown' | undefined {
-    if (this.#usesOwnSchema(part, field))
-      return this.#described.get(describedKey(part, field)) ?? 'unknown'
-    // An implied subject leaves other values unchanged, so that bytes can be copied.
-    const isImplied = this.#settings.impliedRegistry !== undefined
-    return isImplied && !STRUCTURED.test(field.json ?? '') ? undefined : this.writers?.[part]
-  }
-
-  /** Fetches the schemas that the record describes in `keySchema` and `valueSchema`. */
-  async lookUp(record: Readonly<Record<Part, ParsedField>>): Promise<void> {
-    const formats = await import('../../addons/registry/bundled-formats.ts')
-    const records = new formats.SchemaRecords(await registryAt(this.#context, this.#registryUrl()!))
-    if (this.#described.size >= MAX_DESCRIBED_SCHEMAS) this.#described.clear()
-    for (const part of ['key', 'value'] as const) {
-      const field = record[part]
-      if (this.forField(part, field) !== 'unknown') continue
-      const writer = await formats
-        .describedWriter(records, `${this.#settings.topic}-${part}`, field.schema as object)
-        .catch((error: unknown) => {
-          if (!isSchemaError(error)) throw error
-          return new Error(`Cannot use the ${part}Schema of this record. ${error.message}`)
-        })
-      this.#described.set(describedKey(part, field), writer)
-    }
-  }
-
-  #usesOwnSchema(part: Part, { isDecoded }: ParsedField): boolean {
-    if (!isDecoded || this.#registryUrl() === undefined) return false
-    const { options } = this.#settings
-    const named = options[`${part}-schema`] ?? options[`${part}-subject`]
-    return (named ?? options[`${part}-message`]) === undefined
-  }
-
-  #registryUrl(): string | undefined {
-    return this.#settings.options['schema-registry'] ?? this.#settings.impliedRegistry
-  }
+  const { formats } = opened
+  const registry = opened.connect()
+  const source = { context, formats, registry, options, topic }
+  const fixed = { key: await namedWriter(source, 'key'), value: await namedWriter(source, 'value') }
+  const encoder = new TopicEncoder({
+    topic,
+    registry: { open: () => Promise.resolve(new formats.SchemaRecords(registry)) },
+    covers: { value: impliedRegistry === undefined ? 'all' : 'structures' },
+    fixed,
+    onTopicSchema: (part, { registered }) => checkRules(source, subjectOf(topic, part), registered),
+  })
+  const value = fixed.value ?? (await latestWriter(source, encoder, impliedRegistry !== undefined))
+  return { topic: encoder, writers: { key: fixed.key, value } }
 }
 
-function describedKey(part: Part, { schema }: ParsedField): string {
-  return `${part} ${JSON.stringify(schema)}`
+interface Source {
+  readonly context: CommandContext
+  readonly formats: Formats
+  readonly registry: RegistryClient
+  readonly options: SchemaOptions
+  readonly topic: string
 }
 
-async function hasSubject(context: CommandContext, url: string, subject: string): Promise<boolean> {
+async function latestWriter(source: Source, encoder: TopicEncoder, isImplied: boolean) {
+  const found = await encoder.topicWriter('value').catch((error: unknown) => {
+    if (!(error instanceof EncodingError)) throw error
+    const advice = isImplied ? ' To send the lines unchanged, pass --format lines.' : ''
+    throw new StartFailure(error.reason.message + advice, EXIT_FAILURE, error)
+  })
+  if (found !== undefined) return schemaWriter(source, found.registered, undefined)
+  if (isImplied) return undefined
+  throw missingSubject(subjectOf(source.topic, 'value'), 'value')
+}
+
+/** Returns undefined if no option names the part's schema. */
+async function namedWriter(source: Source, part: Part): Promise<SchemaWriter | undefined> {
+  const { context, registry, options, topic } = source
+  const given = options[`${part}-schema`]
+  const named = options[`${part}-subject`]
+  const message = options[`${part}-message`]
+  if ((given ?? named ?? message) === undefined) return undefined
+  const subject = named ?? subjectOf(topic, part)
+  const references = options[`${part}-reference`] ?? []
   try {
-    await (await registryAt(context, url)).version(subject)
-    return true
+    const found = await registered(context, registry, {
+      subject,
+      given: given ?? 'latest',
+      references,
+    })
+    checkRules(source, subject, found)
+    return schemaWriter(source, found, message)
   } catch (error) {
     if (!isSchemaError(error)) throw error
-    if (error.code === SUBJECT_NOT_FOUND) return false
-    const advice = 'To send the lines unchanged, pass --format lines.'
-    throw new StartFailure(`${error.message} ${advice}`, EXIT_FAILURE, error)
+    if (error.code === SUBJECT_NOT_FOUND && references.length === 0)
+      throw missingSubject(subject, part)
+    const unresolved = unresolvedNameIn(error)
+    const missing = unresolved?.missingImport
+    const advice = `If the schema refers to another subject, add --${part}-reference NAME=SUBJECT.`
+    if (missing === undefined) {
+      throw unresolved
+        ? new StartFailure(`${error.message} ${advice}`, EXIT_FAILURE, error)
+        : asFailure(error)
+    }
+    throw new StartFailure(
+      `${error.message} Register the imported file first, by running this command with ` +
+        `empty input and --value-schema ${missing} --value-subject ${missing}. ${advice}`,
+    )
   }
 }
 
-async function registryAt(context: CommandContext, url: string): Promise<RegistryClient> {
-  const formats = await import('../../addons/registry/bundled-formats.ts')
-  return new formats.RegistryClient({ url, network: await context.network(), clock: context.clock })
+function schemaWriter(
+  { formats, registry }: Source,
+  found: RegisteredSchema,
+  message: string | undefined,
+): SchemaWriter {
+  const type = formats.recordTypeOf(found.schema, message)
+  return {
+    ...new formats.SchemaRecords(registry).writer(found, message),
+    recordType: () => type,
+    columnTypes: () => columnTypesOf(formats, found.schema, message),
+  }
+}
+
+function checkRules({ context, formats }: Source, subject: string, found: RegisteredSchema): void {
+  if (found.transform !== undefined)
+    throw new StartFailure(`${subject}: ${formats.transformRefusal(found.transform)}`)
+  if (found.hasConditions)
+    context.error(`samsa: The condition rules of ${subject} do not check these records.\n`)
+}
+
+function missingSubject(subject: string, part: Part): StartFailure {
+  return new StartFailure(
+    `Subject ${subject} does not exist in the registry. Use --${part}-schema FILE to register ` +
+      'a schema.',
+  )
+}
+
+async function registered(
+  context: CommandContext,
+  registry: RegistryClient,
+  { subject, given, references }: { subject: string; given: string; references: readonly string[] },
+) {
+  if (given === 'latest') return registry.version(subject)
+  if (SCHEMA_ID.test(given)) return registry.schema(Number(given), subject)
+  if (!isSchemaText(given)) {
+    throw usageFailure(
+      `Cannot register ${given}: expected a file that ends in .avsc, .proto or .json.`,
+    )
+  }
+  return registry.register(
+    subject,
+    await withReferences(registry, subject, schemaOfFile(context, given), references),
+  )
 }

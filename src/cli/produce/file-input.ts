@@ -53,8 +53,8 @@ export async function* fileRecords(
     form,
     formats:
       form.format === 'avro' ? await import('../../addons/registry/bundled-formats.ts') : undefined,
-    schemaTypes: form.format === 'table' ? encoders.writers?.value?.columnTypes?.() : undefined,
-    maxOmittedBytes: encoders.writers?.value === undefined ? maxOmittedBytes : undefined,
+    schemaTypes: form.format === 'table' ? encoders.writers.value?.columnTypes?.() : undefined,
+    maxOmittedBytes: encoders.writers.value === undefined ? maxOmittedBytes : undefined,
     maxCharacters: MAX_LINE_BYTES,
     maxRecordBytes: () => sizeLimit ?? Infinity,
     onColumns: (names) => (outcome.columns = names),

@@ -1,7 +1,8 @@
 // `samsa produce --key` gives every record the same key.
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { ProducerRecord } from '../../client/index.ts'
-import { encodedLine, type SchemaWriters } from '../shared/record-schemas.ts'
+import type { Encoders } from './encoders.ts'
+import { encodedLine } from './line-encoding.ts'
 
 const KEY_SOURCES = ['key-separator', 'json', 'key-field', 'generate'] as const
 
@@ -23,15 +24,16 @@ export function checkKey(options: Options): void {
   }
 }
 
-/** Extends `change` to set the key, which is encoded if keys have a schema. Throws StartFailure. */
-export function withFixedKey(
+/** Extends `change` to set the key, which is encoded if it has a schema. Rejects with StartFailure. */
+export async function withFixedKey(
   change: Change,
   text: string | undefined,
-  writers: SchemaWriters | undefined,
-): Change {
+  encoders: Encoders,
+): Promise<Change> {
   if (text === undefined) return change
   const plain = { timestamp: 0, key: Buffer.from(text), value: null }
-  const encoded = (writers && encodedLine(plain, writers, undefined)) ?? plain
+  const line = encodedLine(plain, encoders.topic, undefined)
+  const encoded = (typeof line === 'function' ? await line() : line) ?? plain
   if ('message' in encoded) throw usageFailure(`Invalid value for --key. ${encoded.message}`)
   return (record) => ({ ...change(record), key: encoded.key })
 }

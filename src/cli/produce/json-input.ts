@@ -1,23 +1,19 @@
 // Converts the lines of `samsa produce --json` to records.
 import { isUtf8 } from 'node:buffer'
-import { assert } from '../../../base/assert.ts'
-import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { membersOf } from '../../../base/exact-json.ts'
 import { negativeTimeMessage } from '../../addons/record-files/fields.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
-import { SCHEMA_HEADERS } from '../../addons/registry/serde/wire.ts'
-import { encodeJson, type FileRecord } from '../../addons/record-files/file-record.ts'
+import { EncodingError } from '../../addons/registry/serde/topic-encoder.ts'
+import type { FileRecord } from '../../addons/record-files/file-record.ts'
 import { likelyForm } from '../../addons/record-files/own-format.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import {
   isRecordJsonError,
-  type ParsedField,
   parseRecordJson,
   type RecordProblem,
 } from '../../client/records/record-json.ts'
 import { parseSignedTime, TIME_FORMS } from '../shared/option-values.ts'
-import { isSchemaError } from '../shared/record-schemas.ts'
 import type { ReadRecord } from './deferred-records.ts'
 import type { Encoders } from './encoders.ts'
 import { optionsAdvice } from './form-options.ts'
@@ -79,58 +75,20 @@ interface Encoding {
 
 /** Encodes the key and the value, each only if it has a schema. */
 export function encodedRecord(record: Fields, encoding: Encoding): ReadRecord['record'] {
-  const { encoders } = encoding
-  const isUnknown = (part: 'key' | 'value'): boolean =>
-    encoders.forField(part, record[part]) === 'unknown'
-  if (!isUnknown('key') && !isUnknown('value')) return withEncodedFields(record, encoding)
-  return async () => {
-    await encoders.lookUp(record)
-    return withEncodedFields(record, encoding)
-  }
+  const preparing = encoding.encoders.topic.prepare(record)
+  if (preparing === undefined) return withEncodedFields(record, encoding)
+  return () => preparing.then(() => withEncodedFields(record, encoding))
 }
 
 function withEncodedFields(record: Fields, encoding: Encoding): ProducerRecord | Error {
   const { partition = null } = record
-  const { timestamp } = encoding
-  const key = encodeField('key', record.key, encoding)
-  if (typeof key === 'string') return new Error(key)
-  const value = encodeField('value', record.value, encoding)
-  if (typeof value === 'string') return new Error(value)
-  if (record.headers.length === 0) return { partition, timestamp, key, value }
-  // A schema ID header describes the original bytes, so it is wrong for a re-encoded field.
-  const outdated: readonly string[] = (['key', 'value'] as const)
-    .filter((name) => record[name].isDecoded)
-    .map((name) => SCHEMA_HEADERS[name])
-  const headers = record.headers.filter((header) => !outdated.includes(header.key))
-  return { partition, timestamp, key, value, headers }
-}
-
-/** Returns the reason if the field cannot be encoded. */
-function encodeField(
-  name: 'key' | 'value',
-  field: ParsedField,
-  { encoders, isText }: Encoding,
-): Uint8Array | null | string {
-  const writer = encoders.forField(name, field)
-  assert(writer !== 'unknown', 'the schema has been looked up')
-  if (isError(writer)) return writer.message
-  if (writer === undefined && field.isDecoded) {
-    return (
-      `The record's ${name} was decoded to JSON by 'samsa consume' and must be encoded again. ` +
-      "Pass --schema-registry URL, or run 'samsa consume' without " +
-      '--schema-registry to copy the original bytes.'
-    )
+  const { timestamp, encoders, isText } = encoding
+  try {
+    const { key, value, headers } = encoders.topic.encode(record, isText)
+    if (headers.length === 0) return { partition, timestamp, key, value }
+    return { partition, timestamp, key, value, headers }
+  } catch (error) {
+    if (error instanceof EncodingError) return error
+    throw error
   }
-  const json = writer && field.json
-  if (writer === undefined || json === undefined) return field.bytes
-  const encode = (text: string): Buffer | string => {
-    try {
-      return writer.encode(text)
-    } catch (error) {
-      if (!isSchemaError(error)) throw error
-      return error.message
-    }
-  }
-  const result = isText ? encodeJson(json, true, encode) : encode(json)
-  return typeof result === 'string' ? `The ${name} does not match its schema. ${result}` : result
 }

@@ -6,12 +6,12 @@ import { MAX_UNCHECKED_VALUES } from '../../addons/record-files/values.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { Lines } from '../shared/lines.ts'
-import { encodedLine } from '../shared/record-schemas.ts'
 import { utf8Input } from '../shared/text-input.ts'
 import { type ReadRecord, resolvedBatches } from './deferred-records.ts'
 import type { Encoders } from './encoders.ts'
 import { jsonRecord } from './json-input.ts'
 import { checkFirstBytes, LineCheck } from './line-check.ts'
+import { encodedLine } from './line-encoding.ts'
 import type { InputRecord } from './sender.ts'
 import { sizeAdvice } from './topic-limits.ts'
 
@@ -42,8 +42,7 @@ export async function* lineRecords(
     if (json) return jsonRecord(bytes, encoders, context.clock)
     const record = textRecord(bytes, nowMs)
     hasKey ||= record.key !== null
-    const writers = encoders.forLine(record.value)
-    return writers ? encodedLine(record, writers, separator) : record
+    return encodedLine(record, encoders.topic, separator)
   }
   let sizeLimit: number | undefined
   const longJsonRecord = async (bytes: Uint8Array): Promise<InputRecord['record']> => {

@@ -76,14 +76,15 @@ export class KafkaRecord {
   }
 
   /**
-   * Parses the value as JSON, as in `record.json<Order>().total`. The type is not checked. Returns
-   * null for a tombstone, and throws if the value is not valid JSON.
+   * Parses the value as JSON, as in `record.json<Order>().total`. An integer beyond 2^53 is a
+   * bigint. The type is not checked. Returns null for a tombstone, and throws if the value is not
+   * valid JSON.
    */
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- shorter than a cast
   json<Type = unknown>(): Type {
     if (this.value === null) return null as Type
     try {
-      return JSON.parse(this.value) as Type
+      return parseExact(this.value) as Type
     } catch (error) {
       const where = `${this.topic}-${this.partition} at offset ${this.offset}`
       const detail = this.#decode('value') ? 'it has a schema ID. Use decoded().' : this.value
@@ -200,19 +201,18 @@ export function bytesOf(content: Content | undefined): Uint8Array | null {
   return Buffer.from(typeof content === 'string' ? content : jsonOf(content))
 }
 
-/** Whether the content is neither a string, nor bytes, nor null. */
-export function isStructured(content: Content | undefined): boolean {
-  if (content === null || content === undefined || typeof content === 'string') return false
-  return !ArrayBuffer.isView(content) && !isArrayBuffer(content)
-}
-
 export function isArrayBuffer(value: unknown): value is ArrayBufferLike {
   return tagOf(value).endsWith('ArrayBuffer]')
 }
 
-/** Like JSON.stringify, which would write each Map and Set as {}. */
+interface RawJson {
+  rawJSON(text: string): unknown
+}
+
+/** Like JSON.stringify, which would write each Map and Set as {}, and reject a bigint. */
 export function jsonOf(content: unknown): string {
   return JSON.stringify(content, (_, value: unknown) => {
+    if (typeof value === 'bigint') return (JSON as JSON & RawJson).rawJSON(String(value))
     if (isMap(value)) return Object.fromEntries(value) as unknown
     return tagOf(value) === '[object Set]' ? [...(value as Set<unknown>)] : value
   })

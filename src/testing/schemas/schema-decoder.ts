@@ -1,8 +1,10 @@
 // Gives the records that the fixture reads their schemas. Predicates are synchronous, so schemas
 // are fetched in advance, and a key or value is decoded only when it is asked for.
-import { isError } from '../../../base/built-in-types.ts'
 import { getOrCreate } from '../../../base/maps.ts'
-import { schemaHeader, type SchemaKey, schemaKeyOf } from '../../addons/registry/serde/wire.ts'
+import type { SchemaRecords } from '../../addons/registry/bundled-formats.ts'
+import { type RecordToDecode, schemaKeyIn } from '../../addons/registry/serde/topic-decoder.ts'
+import { TopicDecoder } from '../../addons/registry/serde/topic-decoder.ts'
+import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { ConsumedRecord } from '../../client/readers/consume.ts'
 import type { StartedCluster } from '../brokers/started.ts'
 import {
@@ -12,21 +14,19 @@ import {
   PARTS,
   type RecordPart,
 } from '../records/record.ts'
-import { registryClientOf } from './registry-access.ts'
+import { schemaRecordsOf } from './registry-access.ts'
 
-const MAX_CACHED_SCHEMAS = 1000
-/** Other binary data can look like schema IDs. The limit is for one batch's keys, or its values. */
-const MAX_FAILED_LOOKUPS = 200
-
-type Decode = (bytes: Uint8Array, header: Uint8Array | undefined) => Decoding
-type Payload = Pick<ConsumedRecord, RecordPart | 'headers'>
+type Decode = (record: RecordToDecode, part: RecordPart) => Decoding | undefined
 /** Returns the JSON text of each part that a schema in the registry decodes. */
-export type JsonOf = (topic: string, record: Payload) => Record<RecordPart, string | undefined>
+export type JsonOf = (
+  topic: string,
+  record: RecordToDecode,
+) => Record<RecordPart, string | undefined>
 
 export class SchemaDecoder {
   readonly #runningCluster: () => StartedCluster
-  /** Has no failed lookups, because the missing schema may be registered at any time. */
-  #cache = new Map<string, Decode>()
+  /** The cached schemas, and the registry that they are from. */
+  #cache: { registry: StartedRegistry; records: Promise<SchemaRecords> } | undefined
 
   constructor(running: () => StartedCluster) {
     this.#runningCluster = running
@@ -34,90 +34,57 @@ export class SchemaDecoder {
 
   /** Call this on a reset, after which an import may give an ID to another schema. */
   clear(): void {
-    this.#cache = new Map()
+    this.#cache = undefined
   }
 
   /** A record that cannot be decoded is returned too, and reports the reason when it is asked. */
   async records(topic: string, batch: readonly ConsumedRecord[]): Promise<KafkaRecord[]> {
-    const decoders = new Map<RecordPart, ReadonlyMap<SchemaKey, Decode>>()
-    const hasRegistry = this.#runningCluster().registry !== undefined
-    for (const part of hasRegistry ? PARTS : []) {
-      const keys = new Set(batch.flatMap((record) => schemaKeyIn(record, part) ?? []))
-      decoders.set(part, await this.#decodersOf(keys, `${topic}-${part}`))
-    }
-    const error = hasRegistry
-      ? `More than ${MAX_FAILED_LOOKUPS} schema IDs in the topic are not in the registry.`
-      : NO_REGISTRY
-    const decodingOf = (record: ConsumedRecord, part: RecordPart): Decoding | undefined => {
-      const key = schemaKeyIn(record, part)
-      if (key === undefined) return undefined
-      const decode = decoders.get(part)?.get(key)
-      return decode?.(record[part]!, schemaHeader(record.headers, part)) ?? { error }
-    }
-    return batch.map((record) => new KafkaRecord(topic, record, (part) => decodingOf(record, part)))
+    const decode = await this.#decoderFor(topic, batch)
+    return batch.map((record) => new KafkaRecord(topic, record, (part) => decode(record, part)))
   }
 
-  /** Calls `write` a second time if it has asked for schemas that had to be fetched. */
+  /** Calls `write` a second time if it has asked for records that have schemas. */
   async describe<Report>(write: (jsonOf: JsonOf) => Report): Promise<Report> {
-    const missing = new Map<string, Set<SchemaKey>>()
-    const jsonOf: JsonOf = (topic, record) => {
+    const asked = new Map<string, RecordToDecode[]>()
+    const report = write((topic, record) => {
+      if (hasSchemaId(record)) getOrCreate(asked, topic, () => []).push(record)
+      return { key: undefined, value: undefined }
+    })
+    if (asked.size === 0) return report
+    const decoders = new Map<string, Decode>()
+    for (const [topic, batch] of asked) decoders.set(topic, await this.#decoderFor(topic, batch))
+    return write((topic, record) => {
       const [key, value] = PARTS.map((part) => {
-        const id = this.#runningCluster().registry && schemaKeyIn(record, part)
-        if (id === undefined) return undefined
-        const decode = this.#cache.get(`${id} ${topic}-${part}`)
-        if (decode === undefined) getOrCreate(missing, `${topic}-${part}`, () => new Set()).add(id)
-        const decoding = decode?.(record[part]!, schemaHeader(record.headers, part))
+        const decoding = decoders.get(topic)?.(record, part)
         return decoding && 'json' in decoding ? decoding.json : undefined
       })
       return { key, value }
-    }
-    const report = write(jsonOf)
-    for (const [subject, ids] of missing) await this.#decodersOf(ids, subject)
-    return missing.size === 0 ? report : write(jsonOf)
+    })
   }
 
-  async #decodersOf(keys: Iterable<SchemaKey>, subject: string): Promise<Map<SchemaKey, Decode>> {
-    const cache = this.#cache
-    const found = new Map<SchemaKey, Decode>()
-    let failures = 0
-    for (const key of keys) {
-      const name = `${key} ${subject}`
-      if (failures > MAX_FAILED_LOOKUPS && !cache.has(name)) continue
-      try {
-        const decode = cache.get(name) ?? (await this.#fetch(key, subject))
-        if (cache.size >= MAX_CACHED_SCHEMAS) cache.clear()
-        cache.set(name, decode)
-        found.set(key, decode)
-      } catch (error) {
-        failures++
-        found.set(key, () => failure(key, error))
-      }
-    }
-    return found
-  }
-
-  async #fetch(key: SchemaKey, subject: string): Promise<Decode> {
+  async #decoderFor(topic: string, batch: readonly RecordToDecode[]): Promise<Decode> {
     const { registry, instruments } = this.#runningCluster()
-    const formats = await import('../../addons/registry/bundled-formats.ts')
-    const client = await registryClientOf(registry!, instruments.machineClock)
-    await client.schema(key, subject)
-    const records = new formats.SchemaRecords(client)
-    return (bytes, header) => {
-      try {
-        const { json } = records.decodeKnown(bytes, header, subject)!
-        return { json: formats.quotePreciseDecimals(json) }
-      } catch (error) {
-        return failure(key, error)
-      }
+    if (registry === undefined || !batch.some(hasSchemaId)) {
+      return (record, part) =>
+        schemaKeyIn(record, part) === undefined ? undefined : { error: NO_REGISTRY }
+    }
+    if (this.#cache?.registry !== registry)
+      this.#cache = { registry, records: schemaRecordsOf(registry, instruments.machineClock) }
+    const records = await this.#cache.records
+    const { quotePreciseDecimals } = await import('../../addons/registry/bundled-formats.ts')
+    const decoder = new TopicDecoder(records, topic)
+    for (const record of batch) for (const part of PARTS) decoder.note(part, record)
+    await decoder.fetchMissing()
+    return (record, part) => {
+      const found = decoder.decodeKnown(part, record)
+      if (found === undefined) return undefined
+      if ('json' in found) return { json: quotePreciseDecimals(found.json) }
+      const prefix = found.failure === 'unknown' ? '' : `Schema ${found.schemaKey}: `
+      return { error: prefix + found.message }
     }
   }
 }
 
-function schemaKeyIn(record: Payload, part: RecordPart): SchemaKey | undefined {
-  const bytes = record[part]
-  return bytes === null ? undefined : schemaKeyOf(bytes, schemaHeader(record.headers, part))
-}
-
-function failure(key: SchemaKey, error: unknown): Decoding {
-  return { error: `Schema ${key}: ${isError(error) ? error.message : String(error)}` }
+function hasSchemaId(record: RecordToDecode): boolean {
+  return PARTS.some((part) => schemaKeyIn(record, part) !== undefined)
 }

@@ -1,19 +1,12 @@
 // Encodes the keys and values that have a schema, in Confluent's wire format.
-import { isError } from '../../../base/built-in-types.ts'
-import type { RecordWriter } from '../../addons/registry/bundled-formats.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
+import { type Content, subjectOf } from '../../addons/registry/serde/schema-choice.ts'
+import { isSchemaError, SUBJECT_NOT_FOUND } from '../../addons/registry/serde/schema-errors.ts'
+import { EncodingError, TopicEncoder } from '../../addons/registry/serde/topic-encoder.ts'
 import type { StartedCluster } from '../brokers/started.ts'
-import {
-  type RecordToSend,
-  isStructured,
-  NO_REGISTRY,
-  PARTS,
-  partsWithSchema,
-  type SchemaChoice,
-} from '../records/record.ts'
-import { registryClientOf } from './registry-access.ts'
+import { NO_REGISTRY, PARTS, type RecordPart, type RecordToSend } from '../records/record.ts'
+import { schemaRecordsOf } from './registry-access.ts'
 
-const SUBJECT_NOT_FOUND = 40_401
 const MAX_LISTED_SUBJECTS = 20
 
 /** A key or value as the caller of the control port wrote it. Parsing would round its numbers. */
@@ -30,73 +23,63 @@ export class JsonSource {
  * call, because they change during a test. Rejects with StartFailure.
  */
 export async function encodeRecords(
-  started: StartedCluster,
+  { registry, instruments }: StartedCluster,
   topic: string,
-  given: readonly RecordToSend[],
+  records: readonly RecordToSend[],
 ): Promise<readonly RecordToSend[]> {
-  const subjects = new Set(started.registry?.subjects())
-  const records = given.map((record) => withDefaultSchemas(record, topic, subjects))
-  if (records.every((record) => partsWithSchema(record).length === 0)) return records
-  const { jsonTextOf } = await import('../../addons/registry/bundled-formats.ts')
-  const writers = new Map<string, RecordWriter>()
+  const subjects = new Set(registry?.subjects())
+  const encoder = new TopicEncoder({
+    topic,
+    registry: registry
+      ? { open: () => schemaRecordsOf(registry, instruments.machineClock) }
+      : { advice: NO_REGISTRY },
+    covers: { key: 'non-text', value: 'non-text' },
+    hasSubject: (subject) => subjects.has(subject),
+  })
   const encoded = [...records]
   for (const [i, record] of records.entries()) {
-    for (const part of partsWithSchema(record)) {
-      const content = record[part]
-      const schema = record[`${part}Schema`]!
-      const choice = typeof schema === 'string' ? { subject: schema } : schema
+    const contents = { key: contentOf(record, 'key'), value: contentOf(record, 'value') }
+    const preparing = encoder.prepare(contents)
+    if (preparing !== undefined) await preparing
+    for (const part of PARTS) {
+      const content = contents[part]
       try {
-        const name = JSON.stringify(choice)
-        if (!writers.has(name)) writers.set(name, await writerOf(started, choice))
-        const json = content instanceof JsonSource ? content.text : jsonTextOf(content)
-        encoded[i] = { ...encoded[i]!, [part]: writers.get(name)!.encode(json) }
+        checkMessage(content, encoder.schemaOf(part, content)?.schema.type)
+        const replaced = encoder.encodePart(part, content) ?? content.json
+        if (replaced !== undefined) encoded[i] = { ...encoded[i]!, [part]: replaced }
       } catch (error) {
-        if (!isError(error)) throw error
+        if (!(error instanceof EncodingError)) throw error
         const which = records.length === 1 ? part : `${part} of record ${i + 1}`
-        const reason = await reasonOf(error, started)
-        throw usageFailure(`Cannot encode the ${which} with subject ${choice.subject}. ${reason}`)
+        const subject = content.schema?.subject ?? subjectOf(topic, part)
+        const reason = reasonOf(error.reason, [...subjects].toSorted())
+        throw usageFailure(`Cannot encode the ${which} with subject ${subject}. ${reason}`)
       }
     }
   }
   return encoded
 }
 
-/** As in a seed, content that would be sent as JSON gets the topic's subject, if that exists. */
-function withDefaultSchemas(
-  given: RecordToSend,
-  topic: string,
-  subjects: ReadonlySet<string>,
-): RecordToSend {
-  let record = given
-  for (const part of PARTS) {
-    const content = record[part]
-    if (record[`${part}Schema`] !== undefined || !isStructured(content)) continue
-    const subject = `${topic}-${part}`
-    if (subjects.has(subject)) record = { ...record, [`${part}Schema`]: subject }
-    else if (content instanceof JsonSource) record = { ...record, [part]: content.text }
-  }
-  return record
+interface FixtureContent extends Content {
+  readonly schema: { readonly subject: string; readonly message?: string } | undefined
 }
 
-async function writerOf(
-  { registry, instruments }: StartedCluster,
-  { subject, version, message }: Exclude<SchemaChoice, string>,
-): Promise<RecordWriter> {
-  if (registry === undefined) throw new Error(NO_REGISTRY)
-  const { SchemaRecords } = await import('../../addons/registry/bundled-formats.ts')
-  const client = await registryClientOf(registry, instruments.machineClock)
-  const found = await client.version(subject, version)
-  if (message !== undefined && found.schema.type !== 'PROTOBUF') {
-    throw new Error('Only a Protobuf schema has messages. Remove the "message" field.')
-  }
-  return new SchemaRecords(client).writer(found, message)
+function contentOf(record: RecordToSend, part: RecordPart): FixtureContent {
+  const content = record[part]
+  const given = record[`${part}Schema`]
+  const schema = typeof given === 'string' ? { subject: given } : given
+  return content instanceof JsonSource
+    ? { json: content.text, schema }
+    : { native: content, schema }
 }
 
-async function reasonOf(error: Error, { registry, instruments }: StartedCluster): Promise<string> {
-  const isMissing = 'code' in error && error.code === SUBJECT_NOT_FOUND
-  if (!isMissing || registry === undefined) return error.message
-  const client = await registryClientOf(registry, instruments.machineClock)
-  const subjects = (await client.subjects()).toSorted()
+function checkMessage({ schema }: FixtureContent, type: string | undefined): void {
+  if (schema?.message === undefined || type === undefined || type === 'PROTOBUF') return
+  const reason = 'Only a Protobuf schema has messages. Remove the "message" field.'
+  throw new EncodingError('Invalid schema choice.', new Error(reason))
+}
+
+function reasonOf(error: Error, subjects: readonly string[]): string {
+  if (!isSchemaError(error) || error.code !== SUBJECT_NOT_FOUND) return error.message
   const subjectList = subjects.slice(0, MAX_LISTED_SUBJECTS).join(', ')
   const rest = subjects.length - MAX_LISTED_SUBJECTS
   const existing =

@@ -1,20 +1,20 @@
 // Decodes the traced keys and values that refer to a schema in the fixture's registry. This happens
 // only when a trace is written, so that it does not slow down the test.
 import type { Clock } from '../../../base/clock.ts'
-import { isError } from '../../../base/built-in-types.ts'
-import { SCHEMA_HEADERS, schemaKeyOf } from '../../addons/registry/serde/wire.ts'
+import { getOrCreate } from '../../../base/maps.ts'
+import { type Part, PARTS } from '../../addons/registry/serde/schema-choice.ts'
+import { formatLabel, type RecordToDecode } from '../../addons/registry/serde/topic-decoder.ts'
+import { schemaKeyIn, TopicDecoder } from '../../addons/registry/serde/topic-decoder.ts'
+import { SCHEMA_HEADERS } from '../../addons/registry/serde/wire.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { Payload, TraceEvent } from '../../addons/trace/events.ts'
-import { registryClientOf } from '../schemas/registry-access.ts'
-
-const FORMATS = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' } as const
-/** Other binary data can look like a schema ID, so the number of lookups is limited. */
-const MAX_SCHEMAS = 200
+import { schemaRecordsOf } from '../schemas/registry-access.ts'
 
 interface EncodedPayload {
   readonly payload: Payload
-  readonly header: Buffer | undefined
-  readonly subject: string
+  readonly topic: string
+  readonly part: Part
+  readonly record: RecordToDecode
 }
 
 /** Sets `decoded` on each payload that has a schema ID and has not been decoded yet. */
@@ -25,32 +25,32 @@ export async function decodeWithSchemas(
 ): Promise<void> {
   const encoded = registry === undefined ? [] : events.flatMap(encodedIn)
   if (registry === undefined || encoded.length === 0) return
-  const { SchemaRecords } = await import('../../addons/registry/bundled-formats.ts')
-  const records = new SchemaRecords(await registryClientOf(registry, clock))
-  const keys = new Set<unknown>()
-  for (const { payload, header, subject } of encoded) {
-    const bytes = Buffer.from(payload.bytes, 'latin1')
-    const key = schemaKeyOf(bytes, header)
-    if (key === undefined || (!keys.has(key) && keys.size >= MAX_SCHEMAS)) continue
-    keys.add(key)
-    try {
-      if (bytes.length < payload.size) throw new Error('The trace has only its start.')
-      const { id, type, name, json } = (await records.decode(bytes, header, subject))!
-      payload.decoded = { json, format: `${FORMATS[type]}${name ? ` ${name}` : ''}, schema ${id}` }
-    } catch (error) {
-      const reason = isError(error) ? error.message : String(error)
-      payload.decoded = { problem: `Not decoded with schema ${key}: ${reason}` }
-    }
+  const records = await schemaRecordsOf(registry, clock)
+  const decoders = new Map<string, TopicDecoder>()
+  for (const { payload, topic, part, record } of encoded) {
+    const key = schemaKeyIn(record, part)
+    if (key === undefined) continue
+    const decoder = getOrCreate(decoders, topic, () => new TopicDecoder(records, topic))
+    const found =
+      payload.bytes.length < payload.size
+        ? { message: 'The trace has only its start.' }
+        : (await decoder.decode(part, record))!
+    payload.decoded =
+      'json' in found
+        ? { json: found.json, format: formatLabel(found, key) }
+        : { problem: `Not decoded with schema ${key}: ${found.message}` }
   }
 }
 
-function encodedIn({ topic, content }: TraceEvent): EncodedPayload[] {
+function encodedIn({ topic = '', content }: TraceEvent): EncodedPayload[] {
   if (content === undefined) return []
-  return (['key', 'value'] as const).flatMap((part) => {
+  return PARTS.flatMap((part) => {
     const payload = content[part]
     const named = content.headers.findLast(([name]) => name === SCHEMA_HEADERS[part])?.[1]
     if (!payload || payload.decoded || !(named || payload.bytes.startsWith('\0'))) return []
-    const header = named ? Buffer.from(named.bytes, 'latin1') : undefined
-    return [{ payload, header, subject: `${topic}-${part}` }]
+    const value = named ? Buffer.from(named.bytes, 'latin1') : null
+    const headers = [{ key: SCHEMA_HEADERS[part], value }]
+    const record = { key: null, value: null, [part]: Buffer.from(payload.bytes, 'latin1'), headers }
+    return [{ payload, topic, part, record }]
   })
 }

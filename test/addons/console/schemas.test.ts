@@ -311,7 +311,7 @@ test('an import encodes a dump with the schemas of its records, or refuses it', 
   // These IDs are those of another registry.
   for (const id of [3, 99])
     expect(await imported(order, { ...first, id })).toEqual(hex('00 00000002 0e 04 4c69 02'))
-  expect(await imported({ id: 'x' }, first)).toMatch(/^Line 1: Cannot encode the value.*Order.id/)
+  expect(await imported({ id: 'x' }, first)).toMatch(/^Line 1: The value does not match.*Order.id/)
   expect(await imported(order, first, (await start('')).bench)).toContain('--schema-registry URL')
 })
 
@@ -329,7 +329,9 @@ test("an import encodes JSON values with the topic's subject, and copies other v
   const json = '{"id":7,"who":"Li"}'
   expect(await imported('t', 'table', 'id,who\n7,Li\n')).toEqual(hex(SMALL))
   expect(await imported('t', 'values', json)).toEqual(hex(SMALL))
-  expect(await imported('t', 'values', `${json}\n{"id":"x"}`)).toMatch(/^Line 2: .* of t-value/)
+  expect(await imported('t', 'values', `${json}\n{"id":"x"}`)).toMatch(
+    /^Line 2: The value does not match.*Order.id/,
+  )
   const record = { partition: 0, offset: 0, timestamp: 1e12, key: null, headers: [] }
   const exported = { ...record, value: { text: json } }
   for (const text of [jsonLineOf(exported), `${CSV_HEAD}\n${csvLineOf(exported)}`])

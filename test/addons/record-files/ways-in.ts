@@ -4,7 +4,7 @@ import { recordsIn } from '../../../src/addons/console/page/produce/import-uploa
 import { toOutgoingRecord } from '../../../src/addons/console/produce.ts'
 import type { RecordForm } from '../../../src/addons/record-files/form.ts'
 import { DeferredStop } from '../../../src/cli/produce/deferred-stop.ts'
-import { Encoders } from '../../../src/cli/produce/encoders.ts'
+import { openEncoders } from '../../../src/cli/produce/encoders.ts'
 import { fileRecords } from '../../../src/cli/produce/file-input.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
 import type { ConsoleHarness } from '../console/console-harness.ts'
@@ -35,7 +35,7 @@ export async function readEveryWay(
     })
     const declared = { format: 'records', ...form } as const
     const options = {
-      encoders: await Encoders.open(context, {
+      encoders: await openEncoders(context, {
         topic: 't',
         options: {},
         impliedRegistry: undefined,

@@ -1,24 +1,28 @@
 // Runs `samsa produce` and `samsa consume` without schema options, on a broker with its own registry.
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
 import type { CommandContext } from '../../../src/cli/shared/context.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { stablePort } from '../../support/port.ts'
 import { fakeContext } from '../fake-context.ts'
 
 const ORDER = { type: 'record', name: 'Order', fields: [{ name: 'id', type: 'int' }] }
 /** The magic byte, schema ID 1, and the int 7. */
 const ENCODED = '\0\0\0\0\x01\x0e'
 
-async function setUp() {
-  const kafka = await startKafka({ schemaRegistry: true, topics: { orders: 1, plain: 1 } })
+async function setUp(options = {}, schema: object = ORDER) {
+  const topics = { orders: 1, plain: 1 }
+  const kafka = await startKafka({ schemaRegistry: true, topics, ...options })
   onTestFinished(() => kafka.stop())
-  await fetch(`${kafka.schemaRegistryUrl}/subjects/orders-value/versions`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ schema: JSON.stringify(ORDER) }),
-  })
+  const register = (subject: string, type: unknown) =>
+    fetch(`${kafka.schemaRegistryUrl}/subjects/${subject}/versions`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ schema: JSON.stringify(type) }),
+    })
+  await register('orders-value', schema)
   const samsa = async (line: string, text = '', more: Partial<CommandContext> = {}) => {
     const context = fakeContext({
       network: async () => tcpNetwork(),
@@ -34,7 +38,7 @@ async function setUp() {
     })
     return { code: await runCommand(context, line.split(' ')), ...context.printed }
   }
-  return Object.assign(samsa, { registryUrl: kafka.schemaRegistryUrl })
+  return Object.assign(samsa, { kafka, register, registryUrl: kafka.schemaRegistryUrl })
 }
 
 test.each([
@@ -45,13 +49,14 @@ test.each([
   ['orders --json', JSON.stringify({ value: ENCODED }), ENCODED],
   ['orders --json', '{"value":{"base64":"e30="}}', '{}'],
   ['orders --json', '{"key":"a","value":null}', ''],
+  ['orders --json', '{"value":{"id":7},"valueSchema":null}', '{"id":7}'],
   ['orders --format lines', '{"id":7}', '{"id":7}'],
   ['orders', 'poison', 'poison'],
   ['plain', '{"id":7}', '{"id":7}'],
-])('produce %s stores %j as %j, which a pipe gets unchanged', async (words, input, stored) => {
+])('produce %s stores %j as %j, which --raw prints unchanged', async (words, input, stored) => {
   const samsa = await setUp()
   expect((await samsa(`produce ${words}`, input)).code).toBe(0)
-  const { out } = await samsa(`consume ${words.split(' ')[0]} --from-beginning`)
+  const { out } = await samsa(`consume ${words.split(' ')[0]} --from-beginning --raw`)
   expect(out).toBe(`${stored}\n`)
 })
 
@@ -60,6 +65,72 @@ test('produce rejects JSON that does not match the subject, and --generate uses 
   expect((await samsa('produce orders', '{"name":7}')).code).toBe(1)
   expect((await samsa('consume orders --from-beginning')).out).toBe('')
   expect((await samsa('produce orders --generate 1')).code).toBe(0)
+})
+
+test('text keys stay text beside a key subject, which encodes only objects and arrays', async () => {
+  const samsa = await setUp()
+  await samsa.register('orders-key', ORDER)
+  for (const option of ['', ` --schema-registry ${samsa.registryUrl}`]) {
+    await samsa(`produce orders -k |${option}`, 'ann|{"id":7}\n7|{"id":7}\n{"id":7}|{"id":7}')
+    const { out } = await samsa('consume orders --last 3 --raw --format %k\\n')
+    expect(out).toBe(`ann\n7\n${ENCODED}\n`)
+    const cut = await samsa(`produce orders -k :${option}`, '{"id":7}:{"id":7}')
+    expect(cut).toMatchObject({ code: 1, error: expect.stringContaining('Choose a separator') })
+  }
+})
+
+test('a pipe and a filter get decoded records, and a dump or --raw the stored bytes', async () => {
+  const samsa = await setUp()
+  await samsa('produce orders', '{"id":7}\n{"id":8}')
+  const out = async (options: string) =>
+    (await samsa(`consume orders --from-beginning${options}`)).out
+  expect(await out('')).toBe('{"id":7}\n{"id":8}\n')
+  expect(await out(' --filter value.id==7')).toBe('{"id":7}\n')
+  expect(await out(' --filter value.id==7 --raw')).toBe(`${ENCODED}\n`)
+  for (const options of [' --filter value.id==7', ' --max 1']) {
+    const line = JSON.parse(await out(` --json${options}`))
+    expect([line.value, line.valueSchema]).toEqual([ENCODED, undefined])
+  }
+})
+
+test('consume names --raw if the registry of the project does not respond', async () => {
+  const samsa = await setUp()
+  await samsa('produce orders', '{"id":7}')
+  await samsa('produce plain', 'hello')
+  const environment = {
+    SAMSA_RUN_BOOTSTRAP_SERVERS: samsa.kafka.bootstrapServers,
+    SAMSA_RUN_SCHEMA_REGISTRY_URL: `http://127.0.0.1:${await stablePort()}`,
+  }
+  const consume = (words: string) => samsa(`consume ${words} --from-beginning`, '', { environment })
+  expect(await consume('orders')).toMatchObject({
+    code: 1,
+    error: expect.stringContaining('--raw'),
+  })
+  expect(await consume('orders --raw')).toMatchObject({ code: 0, out: `${ENCODED}\n` })
+  expect(await consume('plain')).toMatchObject({ code: 0, out: 'hello\n' })
+})
+
+test.each([
+  'orders --from-beginning --follow',
+  'orders plain --from-beginning --follow',
+  'orders --from-beginning --follow -g a',
+])('consume %s fetches a schema again after a restart has reused its ID', async (words) => {
+  const ports = { port: await stablePort(), schemaRegistryPort: await stablePort() }
+  const pay = (...names: string[]) => ({
+    ...ORDER,
+    fields: names.map((name) => ({ name, type: 'int' })),
+  })
+  const before = await setUp(ports, pay('cents', 'fee'))
+  await before('produce orders', '{"cents":500,"fee":5}')
+  let printed = ''
+  const out = (chunk) => void (printed += chunk)
+  const following = before(`consume ${words} --max 2`, '', { out })
+  await vi.waitUntil(() => printed !== '', { timeout: 20_000 })
+  await before.kafka.stop()
+  const after = await setUp(ports, pay('fee', 'cents'))
+  await after('produce orders', '{"fee":7,"cents":700}')
+  await following
+  expect(printed).toBe('{"cents":500,"fee":5}\n{"fee":7,"cents":700}\n')
 })
 
 test('consume decodes for a terminal, and accepts bytes that only look like a schema ID', async () => {

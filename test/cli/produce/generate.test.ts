@@ -4,7 +4,7 @@ import { systemClock } from '../../../base/clock.ts'
 import { consume } from '../../../src/cli/consume/command.ts'
 import { produce } from '../../../src/cli/produce/command.ts'
 import { generatedRecords } from '../../../src/cli/produce/generated-input.ts'
-import { schemaWriters } from '../../../src/cli/shared/record-schemas.ts'
+import { openEncoders } from '../../../src/cli/produce/encoders.ts'
 import { topics } from '../../../src/cli/topics/command.ts'
 import { startBroker } from '../../../src/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
@@ -109,7 +109,12 @@ test('keeps to the rate, and catches up on at most one second after a stall', as
   const clock = { ...systemClock(), now: () => now, monotonic: () => now }
   const context = fakeContext({ clock, pause: async (ms) => void (now += ms) })
   context.addFile('/a.proto', FILES['/a.proto'])
-  const writers = await schemaWriters(context, { 'value-schema': '/a.proto' }, 't')
+  const options = { 'value-schema': '/a.proto' }
+  const { writers } = await openEncoders(context, {
+    topic: 't',
+    options,
+    impliedRegistry: undefined,
+  })
   const fixed = { key: new Map(), value: new Map() }
   const generation = {
     count: 6,

@@ -44,6 +44,28 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     kafka = kind === 'remote' ? remoteKafka({ controlUrl, bootstrapServers: '' }) : local
   })
 
+  test('json() keeps the digits of a 64-bit ID, and produce writes them back', async () => {
+    await kafka.produce('orders', '{"id":9007199254740993}')
+    const value = (await kafka.waitFor('orders')).json()
+    expect(value).toEqual({ id: 9_007_199_254_740_993n })
+    await kafka.produce('orders', { value })
+    expect((await kafka.records('orders'))[1].value).toBe('{"id":9007199254740993}')
+  })
+
+  test.runIf(kind === 'in-process')(
+    'writes bytes as bytes, and never as their base64 text',
+    async () => {
+      const typeOf = (type) => ({ type: 'record', name: 'R', fields: [{ name: 'body', type }] })
+      await register('text-value', typeOf('string'))
+      await register('either-value', typeOf({ type: 'array', items: ['string', 'bytes'] }))
+      const body = Buffer.from('hi')
+      await expect(kafka.produce('text', { value: { body } })).rejects.toThrow('a string')
+      await kafka.produce('either', { value: { body: [body, 'hi'] } })
+      const [record] = await kafka.records('either')
+      expect(Buffer.from(record.valueBytes()).toString('hex', 5)).toBe('04020468690004686900')
+    },
+  )
+
   test("encodes an object with the topic's subject, and leaves strings and bytes alone", async () => {
     await register('users-value', {
       type: 'record',
@@ -125,7 +147,7 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     const [plain, truncated, unknown] = await kafka.records('orders')
     expect(() => plain.decoded()).toThrow('orders-0 at offset 0. It has no schema ID.')
     expect(() => truncated.decoded()).toThrow(`Schema ${known}: `)
-    expect(() => unknown.decoded()).toThrow('404')
+    expect(() => unknown.decoded()).toThrow('which is not in the registry')
     expect(await kafka.diagnostics('orders')).toContain(`(not decoded) Schema ${known}: `)
     await register('b', { type: 'enum', name: kind[0], symbols: ['PAID'] })
     expect((await kafka.records('orders'))[2].decoded()).toBe('PAID')
@@ -144,7 +166,7 @@ fullTest('decodes values whose keys only look like schema IDs', async () => {
   await local.produce('orders', ...keys.map((key) => ({ key, value: order, valueSchema: 'avro' })))
   const last = (await local.records('orders')).at(-1)
   expect(last.decoded()).toEqual(order)
-  expect(() => last.decodedKey()).toThrow('More than 200 schema IDs')
+  expect(() => last.decodedKey()).toThrow('50 schema IDs that are not in the registry')
 })
 
 test('the control port compares all digits, and adds decoded fields only on request', async () => {

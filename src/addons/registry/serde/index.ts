@@ -1,9 +1,9 @@
 // Converts records with schemas to and from JSON text, using either a registry (SchemaRecords with
 // a RegistryClient) or a schema file (codecOfFile). Text preserves every digit of 64-bit numbers.
-// To check only whether bytes carry a schema ID, import wire.ts, which does not load the formats.
+// The codec of a topic is in schema-choice.ts, topic-encoder.ts and topic-decoder.ts. Import those
+// and wire.ts directly, because they do not load the formats.
 export { InvalidRecord } from '../formats/errors.ts'
 export { InvalidSchema, type SchemaType } from '../formats/format.ts'
-export { describedWriter } from './described-schema.ts'
 export { jsonTextOf, quotePreciseDecimals } from './portable-json.ts'
 export { readableSchema } from './readable-schema.ts'
 export { codecOfFile, messagesOfFile, type RecordCodec, type SchemaFile } from './record-codec.ts'

@@ -34,6 +34,8 @@ export interface RegistryOptions {
   /** The TLS settings for https URLs (default: the CA certificates that Node trusts). */
   readonly tls?: ClientTls | undefined
   readonly timeoutMs?: number
+  /** Default: FAILURE_KEPT_MS. */
+  readonly failureKeptMs?: number
   /** Replaces HTTP, for a registry in this process. */
   readonly send?: (call: RestCall) => Promise<{ readonly status: number; readonly body: string }>
 }
@@ -169,6 +171,7 @@ export class RegistryClient {
     const cacheKey = cacheKeyOf(key, subject)
     const known = this.#entry(cacheKey)
     if (known !== undefined) return known.pending
+    const { failureKeptMs = FAILURE_KEPT_MS } = this.#options
     const entry: Entry = {
       length: 0,
       pending: this.#fetchByKey(key, subject).then(
@@ -179,7 +182,7 @@ export class RegistryClient {
           return (entry.found = { id: typeof key === 'number' ? key : id, ...parsed })
         },
         (error: unknown) => {
-          entry.failure = { error, until: this.#options.clock.monotonic() + FAILURE_KEPT_MS }
+          entry.failure = { error, until: this.#options.clock.monotonic() + failureKeptMs }
           throw error
         },
       ),
@@ -197,6 +200,11 @@ export class RegistryClient {
     const entry = this.#entry(cacheKeyOf(key, subject))
     if (entry?.failure !== undefined) throw entry.failure.error
     return entry?.found
+  }
+
+  /** Like `known`, but returns undefined for a failed lookup. */
+  cached(key: SchemaKey, subject = ''): RegisteredSchema | undefined {
+    return this.#entry(cacheKeyOf(key, subject))?.found
   }
 
   /** Like `schema`, but always asks the registry. */

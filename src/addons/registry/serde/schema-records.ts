@@ -10,13 +10,15 @@ import { ProtobufDecoder, type ProtobufJsonOptions } from '../formats/protobuf/d
 import type { OtherFields } from '../formats/protobuf/encoder.ts'
 import type { MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container, Message } from '../formats/protobuf/syntax.ts'
-import { LOSSLESS, type Representation } from '../formats/representation.ts'
+import { LOSSLESS, PLAIN, type Representation } from '../formats/representation.ts'
 import { chooseMessage, type CodecOptions, messageEncoder, messagesOf } from './record-codec.ts'
 import { payloadDecoder, payloadEncoder } from './record-codec.ts'
-import type { RegisteredSchema, RegistryClient } from './registry-client.ts'
+import { type RegisteredSchema, type RegistryClient, RegistryError } from './registry-client.ts'
+import type { SchemaSelector } from './schema-choice.ts'
 import { idPrefix, prefixLength, schemaKeyOf } from './wire.ts'
 
 export interface DecodedRecord {
+  /** 0 if the record has a GUID for which the registry returns no ID. */
   readonly id: number
   readonly type: SchemaType
   /** The name of the Avro type or Protobuf message, or the JSON Schema title. */
@@ -30,6 +32,12 @@ export interface RecordWriter {
    * the invalid field, if there is one.
    */
   encode(json: string): Buffer
+  /** Like `encode`, for an application's value, which can hold bytes, a bigint or a Date. */
+  encodeNative(value: unknown): Buffer
+}
+
+export interface SelectedWriter extends RecordWriter {
+  readonly registered: RegisteredSchema
 }
 
 export interface RecordOptions extends CodecOptions {
@@ -69,21 +77,7 @@ export class SchemaRecords {
     const key = schemaKeyOf(bytes, header)
     return key === undefined
       ? undefined
-      : this.#decode(await this.registry.schema(key, subject), bytes, header)
-  }
-
-  /**
-   * The synchronous form of `decode`. It also returns undefined if `registry.schema` has not
-   * fetched the schema yet.
-   */
-  decodeKnown(
-    bytes: Uint8Array,
-    header?: Uint8Array | null,
-    subject = '',
-  ): DecodedRecord | undefined {
-    const key = schemaKeyOf(bytes, header)
-    const known = key === undefined ? undefined : this.registry.known(key, subject)
-    return known === undefined ? undefined : this.#decode(known, bytes, header)
+      : this.decodeWith(await this.registry.schema(key, subject), bytes, header)
   }
 
   /**
@@ -92,10 +86,34 @@ export class SchemaRecords {
    */
   writer(registered: RegisteredSchema, message?: string): RecordWriter {
     const encode = framedEncoder(registered, message, this.#options)
-    return { encode: (json) => encode(readJson(json)) }
+    let encodeNative: ((value: unknown) => Buffer) | undefined
+    return {
+      encode: (json) => encode(readJson(json)),
+      encodeNative: (value) =>
+        (encodeNative ??= framedEncoder(registered, message, this.#options, PLAIN))(value),
+    }
   }
 
-  #decode(
+  /**
+   * Fetches a schema and returns its encoder. A dump can come from another registry, in which its
+   * ID has another meaning. An ID therefore counts only if its schema has the described type and
+   * name. Rejects with RegistryError or InvalidSchema.
+   */
+  async select({
+    subject,
+    version,
+    message,
+    decodedWith,
+  }: SchemaSelector): Promise<SelectedWriter> {
+    const own =
+      decodedWith && (await this.registry.schema(decodedWith.id, subject).catch(ifUnknown))
+    const fits = own && own.schema.type === decodedWith.type && hasName(own, decodedWith.name)
+    const registered = fits ? own : await this.registry.version(subject, version)
+    return { ...this.writer(registered, message), registered }
+  }
+
+  /** Decodes a key or value that has the ID of this schema. Throws InvalidRecord. */
+  decodeWith(
     { id, schema }: RegisteredSchema,
     bytes: Uint8Array,
     header?: Uint8Array | null,
@@ -106,6 +124,16 @@ export class SchemaRecords {
     const { name, value } = decode(bytes, header)
     return { id, type: schema.type, name, json: jsonText(value) }
   }
+}
+
+function hasName({ schema }: RegisteredSchema, name: unknown): boolean {
+  if (schema.type !== 'PROTOBUF') return schema.name === name
+  return messagesOf(schema.model).some(({ type }) => type.fullName === name)
+}
+
+function ifUnknown(error: unknown): undefined {
+  if (error instanceof RegistryError && error.status === 404) return undefined
+  throw error
 }
 
 /** Decodes a record that has a schema ID, in its first bytes or in `header`. */

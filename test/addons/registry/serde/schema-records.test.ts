@@ -127,10 +127,9 @@ describe("a record in Confluent's wire format", () => {
 describe('the registry client', () => {
   test('fetches a schema once, even for concurrent records', async () => {
     const { decode, requested, records } = await opened()
-    const bytes = Buffer.from('000000000102', 'hex')
-    expect(records.decodeKnown(bytes)).toBeUndefined()
+    expect(records.registry.cached(1)).toBeUndefined()
     await Promise.all([decode('000000000102'), decode('000000000104')])
-    expect(records.decodeKnown(bytes)!.json).toBe('{"id":1}')
+    expect(records.registry.cached(1)!.id).toBe(1)
     expect(requested).toHaveLength(1)
   })
 

@@ -1,0 +1,70 @@
+// Encodes the key and value of a plain line of `samsa produce`, whose text is JSON if it has a schema.
+import { asBuffer } from '../../../protocol/records/binary.ts'
+import { type Content, type Part, PARTS } from '../../addons/registry/serde/schema-choice.ts'
+import { EncodingError, type TopicEncoder } from '../../addons/registry/serde/topic-encoder.ts'
+import type { ProducerRecord } from '../../client/index.ts'
+import type { ReadRecord } from './deferred-records.ts'
+
+type Contents = Readonly<Record<Part, Content>>
+
+/**
+ * Encodes the key and value, each only if it has a schema. The JSON text `null` then becomes a null
+ * key or value. Returns an error if the line does not match its schema, and undefined for an empty
+ * line if all values have a schema.
+ */
+export function encodedLine(
+  line: ProducerRecord,
+  encoder: TopicEncoder,
+  separator: string | undefined,
+): ReadRecord['record'] {
+  if (encoder.hasNoSchemas) return line
+  const contents = { key: contentOf(line.key), value: contentOf(line.value) }
+  const encode = () => withEncodedParts(line, contents, encoder, separator)
+  const preparing = encoder.prepare(contents)
+  return preparing === undefined ? encode() : () => preparing.then(encode)
+}
+
+function contentOf(bytes: Uint8Array | null): Content {
+  return { json: bytes === null ? undefined : asBuffer(bytes).toString() }
+}
+
+function withEncodedParts(
+  line: ProducerRecord,
+  contents: Contents,
+  encoder: TopicEncoder,
+  separator: string | undefined,
+): ProducerRecord | Error | undefined {
+  const encoded = { ...line }
+  for (const part of PARTS) {
+    if (!encoder.hasSchema(part, contents[part])) continue
+    const json = contents[part].json!.trim()
+    if (part === 'value' && json === '') {
+      if (line.key === null) return undefined
+      return new Error('The value is empty. To send a tombstone, write null as the value.')
+    }
+    try {
+      encoded[part] = json === 'null' ? null : encoder.encodePart(part, contents[part])!
+    } catch (error) {
+      if (!(error instanceof EncodingError)) throw error
+      return lineError(error, contents.key.json, separator)
+    }
+  }
+  return encoded
+}
+
+function lineError(error: EncodingError, key: string | undefined, separator: string | undefined) {
+  const { message } = key === undefined ? error.reason : error
+  const advice =
+    separator !== undefined && key !== undefined && isTruncatedJson(key)
+      ? ` The key ends at the first ${JSON.stringify(separator)}. Choose a separator that does ` +
+        'not occur in the key.'
+      : ''
+  // Drop the parser's "line 1", because the caller prints the real input line number.
+  return new Error(message.replace(' at line 1, column ', ' at column ') + advice)
+}
+
+function isTruncatedJson(key: string): boolean {
+  const text = key.trim()
+  const end = ['{}', '[]', '""'].find((pair) => pair[0] === text[0])?.[1]
+  return end !== undefined && !text.endsWith(end)
+}

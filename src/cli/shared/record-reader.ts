@@ -1,0 +1,196 @@
+// Decodes and filters the records that a command reads, with a registry or with schema files.
+import { printableLines } from '../../../base/printable.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
+import type { RecordCodec } from '../../addons/registry/serde/index.ts'
+import { SchemaCache } from '../../addons/registry/serde/schema-cache.ts'
+import type { Part } from '../../addons/registry/serde/schema-choice.ts'
+import { isSchemaError } from '../../addons/registry/serde/schema-errors.ts'
+import { schemaKeyIn, TopicDecoder } from '../../addons/registry/serde/topic-decoder.ts'
+import { schemaKeyOf } from '../../addons/registry/serde/wire.ts'
+import type { Client, ConsumedRecord } from '../../client/index.ts'
+import type { DecodedField } from '../../client/records/record-json.ts'
+import type { CommandContext } from './context.ts'
+import { fileCodec, openSchemas, type SchemaOptions } from './record-schemas.ts'
+
+export interface ShownRecord extends ConsumedRecord {
+  readonly decoded?: Readonly<Record<Part, DecodedField | undefined>>
+}
+
+interface RecordFilter {
+  readonly readsKey: boolean
+  matches(record: ShownRecord): boolean
+}
+
+export interface RecordReader {
+  /**
+   * Adds `decoded` to the records, and returns the first `max` that pass the filter. Rejects with
+   * StartFailure if a registry request fails.
+   */
+  read(topic: string, records: readonly ConsumedRecord[], max: number): Promise<ShownRecord[]>
+  /** Lets the reader notice that a topic was recreated, after which schema IDs may differ. */
+  watch(client: Client): void
+  /** Returns the exit code. */
+  finish(): number
+}
+
+export interface ReaderOptions extends SchemaOptions {
+  /** Whether the registry is that of the project, which the user has not named. */
+  readonly isImplied?: boolean
+  /** Whether the records are decoded only for the filter, and returned as they are stored. */
+  readonly keepsBytes?: boolean
+}
+
+const MAX_REPORTED_RECORDS = 10
+
+/**
+ * Returns a reader that decodes records. A key or value that is invalid or has an unknown schema is
+ * printed unchanged. This is reported, except for a key whose schema ID the registry does not know.
+ * Other registry errors fail the read.
+ */
+export async function recordReader(
+  context: CommandContext,
+  options: ReaderOptions,
+  showsKeys: boolean,
+  filter?: RecordFilter,
+): Promise<RecordReader> {
+  const isNeeded = !options.keepsBytes || filter !== undefined
+  const opened = isNeeded ? await openSchemas(context, options) : undefined
+  if (opened === undefined) return plainReader(context, filter, isNeeded)
+  const { formats, connect } = opened
+  const settings = { avroLengthPrefix: options['avro-length-prefix'] }
+  const files = {
+    key: fileCodec(context, formats, options, 'key'),
+    value: fileCodec(context, formats, options, 'value'),
+  }
+  return new DecodingReader(context, {
+    ...options,
+    cache: connect && new SchemaCache(() => new formats.SchemaRecords(connect(), settings)),
+    files,
+    filter,
+    decodesKeys: (showsKeys && !options.keepsBytes) || filter?.readsKey === true,
+  })
+}
+
+interface Decoding extends Pick<ReaderOptions, 'isImplied' | 'keepsBytes'> {
+  readonly cache: SchemaCache | undefined
+  readonly files: Readonly<Record<Part, RecordCodec | undefined>>
+  readonly filter: RecordFilter | undefined
+  readonly decodesKeys: boolean
+}
+
+class DecodingReader implements RecordReader {
+  readonly #context: CommandContext
+  readonly #decoding: Decoding
+  #client: Client | undefined
+  #failures = 0
+
+  constructor(context: CommandContext, decoding: Decoding) {
+    this.#context = context
+    this.#decoding = decoding
+  }
+
+  watch(client: Client): void {
+    this.#client = client
+  }
+
+  async read(topic: string, batch: readonly ConsumedRecord[], max: number): Promise<ShownRecord[]> {
+    const { cache, filter, decodesKeys, keepsBytes } = this.#decoding
+    cache?.checkTopic(topic, this.#client?.cachedTopic(topic)?.topicId)
+    const decoder = cache && new TopicDecoder(cache.records, topic)
+    const shown: ShownRecord[] = []
+    for (const record of batch) {
+      if (shown.length >= max) break
+      if (decodesKeys) decoder?.note('key', record)
+      decoder?.note('value', record)
+      if (decoder?.hasMissing) await decoder.fetchMissing()
+      const decoded = {
+        key: decodesKeys ? this.#decode(decoder, record, 'key') : undefined,
+        value: this.#decode(decoder, record, 'value'),
+      }
+      const whole = Object.assign(record, { decoded })
+      if (filter?.matches(whole) === false) continue
+      if (keepsBytes) whole.decoded = { key: undefined, value: undefined }
+      shown.push(whole)
+    }
+    return shown
+  }
+
+  finish(): number {
+    const more = this.#failures - MAX_REPORTED_RECORDS
+    if (more > 0) this.#context.error(`samsa: ${more} more keys or values could not be decoded.\n`)
+    return this.#failures === 0 ? 0 : EXIT_FAILURE
+  }
+
+  #decode(
+    decoder: TopicDecoder | undefined,
+    record: ConsumedRecord,
+    part: Part,
+  ): DecodedField | undefined {
+    const { files, isImplied } = this.#decoding
+    const bytes = record[part]
+    if (bytes === null) return undefined
+    const found = decoder?.decodeKnown(part, record)
+    if (found !== undefined && 'json' in found)
+      return { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }
+    if (found?.failure === 'unavailable') {
+      const advice = isImplied ? ' To print the records without decoding them, pass --raw.' : ''
+      throw new StartFailure(found.message + advice)
+    }
+    try {
+      // The file applies after a failure too, because plain data can start like a schema ID.
+      if (files[part] !== undefined) return { json: files[part].decode(bytes) }
+    } catch (error) {
+      if (!isSchemaError(error)) throw error
+      const mayNeedRegistry = decoder === undefined && schemaKeyIn(record, part) !== undefined
+      this.#report(record, part, error.message + (mayNeedRegistry ? ' Try --schema-registry.' : ''))
+      return undefined
+    }
+    // A numeric key often seems to start with a schema ID, and so may a value without a schema.
+    const isPlain = found?.failure === 'unknown' && (part === 'key' || isImplied)
+    if (found !== undefined && !isPlain) this.#report(record, part, found.message)
+    return undefined
+  }
+
+  #report({ offset, partition }: ConsumedRecord, part: Part, reason: string): void {
+    if (++this.#failures > MAX_REPORTED_RECORDS) return
+    const what = `the ${part} at offset ${offset} of partition ${partition}`
+    const use = this.#decoding.filter ? 'filtered' : 'printed'
+    const problem = `Cannot decode ${what}, so it is ${use} unchanged. ${reason}`
+    this.#context.error(`samsa: ${printableLines(problem)}\n`)
+  }
+}
+
+/**
+ * Returns a reader that does not decode. On a terminal or with a filter, it prints one hint if the
+ * values seem to have a schema.
+ */
+function plainReader(
+  context: CommandContext,
+  filter: RecordFilter | undefined,
+  wantsJson: boolean,
+): RecordReader {
+  let mayHint = wantsJson && (context.isInteractive === true || filter !== undefined)
+  return {
+    read(_, records, max) {
+      if (
+        mayHint &&
+        records.some(({ value }) => value !== null && schemaKeyOf(value) !== undefined)
+      ) {
+        context.error(
+          'These values appear to be encoded with a schema. Use --schema-registry URL to ' +
+            'print them as JSON.\n',
+        )
+        mayHint = false
+      }
+      if (filter === undefined) return Promise.resolve(records.slice(0, max))
+      const shown: ShownRecord[] = []
+      for (const record of records) {
+        if (shown.length >= max) break
+        if (filter.matches(record)) shown.push(record)
+      }
+      return Promise.resolve(shown)
+    },
+    watch() {},
+    finish: () => 0,
+  }
+}
