@@ -33,6 +33,8 @@ export interface CopiedTopic {
    * lose keys.
    */
   readonly isLimited: boolean
+  /** Whether an earlier run had a lower size or age limit than this one. */
+  readonly hasRaisedLimit: boolean
   /** The source's delete.retention.ms, or 0 if it is not known. */
   readonly deleteRetentionMs: number
   /**
@@ -201,33 +203,40 @@ export class PartitionCopy {
     this.#targetTime ??= this.#context.clock.now()
     this.#minOffset = Math.max(start, firstWithinMaxAge)
     const isSized = this.topic.isLimited && this.#context.maxBytes < Infinity
-    this.lacksRecords ??= await this.#checkLocalDeletions(log, isSized)
+    this.lacksRecords ??= await this.#restoreOlderRecords(log, isSized)
     if (log.end > end) await this.#truncate(log, end)
     const isFar = end - Math.max(log.end, this.#minOffset) > SAMPLED_OFFSETS
     if (isSized && isFar) this.#phase = 'sizing'
     else await this.#start(log)
   }
 
-  /** Restores or reports locally deleted records. Resolves with true if they stay missing. */
-  async #checkLocalDeletions(log: MirroredLog, isSized: boolean): Promise<boolean> {
-    // The size limit can explain any start offset, but it never empties a log.
-    const assumedStart = isSized && !log.isEmpty ? log.start : 0
+  /**
+   * Starts the copy again if it lacks older records that the limits allow, unless they were deleted
+   * locally. Resolves with true if they stay missing.
+   */
+  async #restoreOlderRecords(log: MirroredLog, isSized: boolean): Promise<boolean> {
     const previousStart = this.topic.previousStart(this.partition)
-    const from = Math.max(this.#minOffset, previousStart ?? assumedStart)
+    // An unchanged size limit can explain any start offset, but it never empties a log.
+    const isExplained = isSized && !this.topic.hasRaisedLimit
+    const explainedStart = isExplained ? (previousStart ?? (log.isEmpty ? 0 : log.start)) : 0
+    const from = Math.max(this.#minOffset, explainedStart)
     const to = Math.min(log.start, this.#sourceEnd)
     if (from >= to) return false
-    const { overwrites } = this.#context
-    if (previousStart === undefined && this.#isUnused && !overwrites) return true
-    const otherCause = previousStart === undefined ? ', or an earlier run had a limit' : ''
-    this.#context.log.warn(
-      `The copy of ${this.name} lacks the source's offsets ${from} to ${to - 1}, probably ` +
-        `because records were deleted or expired locally${otherCause}. ` +
-        (overwrites
-          ? 'Copying it again. Local groups that have passed those offsets will not read them'
-          : 'Use samsa mirror --overwrite to copy it again'),
-    )
-    if (overwrites) await log.truncate(from, 'all')
-    return !overwrites
+    const { overwrites, log: logger } = this.#context
+    const mayBeDeleted = previousStart === undefined ? !this.#isUnused : previousStart < to
+    if (mayBeDeleted) {
+      const otherCause = previousStart === undefined ? ', or an earlier run had a limit' : ''
+      logger.warn(
+        `The copy of ${this.name} lacks the source's offsets ${from} to ${to - 1}, probably ` +
+          `because records were deleted or expired locally${otherCause}. ` +
+          (overwrites
+            ? 'Copying it again. Local groups that have passed those offsets will not read them'
+            : 'Use samsa mirror --overwrite to copy it again'),
+      )
+      if (!overwrites) return true
+    } else logger.info(`Copying ${this.name} again, to add records that an earlier limit left out`)
+    await log.truncate(from, 'all')
+    return false
   }
 
   fetchOffset(log: MirroredLog): number {

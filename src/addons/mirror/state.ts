@@ -33,6 +33,11 @@ export interface TopicState {
    * ones. With --max-size, it then notices only an emptied log.
    */
   ranges?: ({ epoch: number; start: number | undefined; end: number } | null)[]
+  /**
+   * The lowest size and age limits that may have left records out of the copy. Null means no limit.
+   * Earlier releases do not write this field.
+   */
+  limits?: { maxBytes: number | null; maxAgeMs: number | null }
 }
 
 /**

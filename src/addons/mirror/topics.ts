@@ -269,10 +269,17 @@ export class MirroredTopics {
     remembered: TopicState,
     settings: CopiedSettings,
   ): MirroredTopic {
-    const { target, memory } = this.#options
+    const { target, memory, maxBytes, maxAgeMs } = this.#options
+    const earlier = remembered.limits ?? { maxBytes, maxAgeMs }
+    const lowest = {
+      maxBytes: Math.min(earlier.maxBytes ?? Infinity, maxBytes),
+      maxAgeMs: Math.min(earlier.maxAgeMs ?? Infinity, maxAgeMs),
+    }
+    remembered.limits = lowest
     const followed: MirroredTopic = {
       name,
       sourceId,
+      hasRaisedLimit: maxBytes > lowest.maxBytes || maxAgeMs > lowest.maxAgeMs,
       remembered,
       settings,
       copies: [],
@@ -420,7 +427,10 @@ export class MirroredTopics {
 
   /** Records each log's offsets at the end of a run, so that the next run can see local changes. */
   rememberRanges(): void {
+    const { maxBytes, maxAgeMs } = this.#options
     for (const { remembered, copies } of this.#mirroredTopics.values()) {
+      if (copies.every(({ lacksRecords }) => lacksRecords === false))
+        remembered.limits = { maxBytes, maxAgeMs }
       remembered.ranges = copies.map(({ topic, partition, lacksRecords }) => {
         const log = topic.log(partition)
         // Keep the old start while records are missing, so that `overwrites` can restore them.

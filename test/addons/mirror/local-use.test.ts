@@ -3,11 +3,13 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { buildBatch } from '../../../protocol/records/index.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
 import type { RawLink } from '../../support/raw-link.ts'
-import { append, createTopic, fetchDraft, fetched } from '../../support/requests.ts'
+import { append, produceDraft, createTopic, fetchDraft, fetched } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { committedValues, TxnProducer } from '../../support/txn-producer.ts'
 import { commit, committed, MirrorHarness } from './mirror-harness.ts'
@@ -132,19 +134,46 @@ test('--once empties the copy of a source that was emptied and has no new record
   expect(await bench.served(read)).toEqual([])
 })
 
-test('records that an earlier limit left out do not count as deleted', async () => {
+test.each([
+  [['--max-size', '1B'], []],
+  [
+    ['--max-size', '1B'],
+    ['--max-size', '1MB'],
+  ],
+  [['--max-age', '1m'], []],
+  [
+    ['--max-age', '1m'],
+    ['--max-size', '1MB'],
+  ],
+  [
+    ['--max-age', '1m', '--max-size', '1MB'],
+    ['--max-age', '36500d', '--max-size', '1MB'],
+  ],
+])('a run with %j is completed by one with %j', async (lower, higher) => {
   const { bench, there } = await setUp()
-  append(there, 't', ['second'])
-  await bench.once('--max-size', '1B')
-  expect((await bench.once()).printed()).not.toContain('WARN')
+  await bench.pass(120_000)
+  const record = { key: null, value: Buffer.from('second'), timestamp: bench.clock.now() }
+  there.sendRequest(Produce, 9, produceDraft('t', buildBatch([record]), { acks: -1 }))
+  await bench.once(...lower)
+  expect((await bench.once(...lower)).printed()).not.toContain('again')
   expect(await bench.served(read)).toEqual(['second'])
+  expect((await bench.once(...higher)).printed()).not.toContain('WARN')
+  expect(await bench.served(read)).toEqual(['first', 'second'])
+  expect((await bench.once(...higher)).printed()).not.toContain('again')
 })
 
-test('the limit of a killed run causes no warning while the copy is unused', async () => {
+test('the records that a killed run left out are added while the copy is unused', async () => {
   const { bench, there } = await setUp()
   append(there, 't', ['second'])
   await bench.kill(await bench.follow('--max-size', '1B'))
-  for (let i = 0; i < 2; i++) expect((await bench.once()).printed()).not.toContain('WARN')
+  expect((await bench.once()).printed()).not.toContain('WARN')
+  expect(await bench.served(read)).toEqual(['first', 'second'])
+})
+
+test('the limit of a killed run causes a warning once the copy has been used', async () => {
+  const { bench, there } = await setUp()
+  append(there, 't', ['second'])
+  await bench.kill(await bench.follow('--max-size', '1B'))
   await bench.served(read)
   expect((await bench.once()).printed()).toContain('or an earlier run had a limit')
 })
