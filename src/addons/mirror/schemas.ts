@@ -28,9 +28,9 @@ export class MissingSchemas {
   readonly #evidence = new WeakMap<object, SchemaEvidence>()
 
   /** Returns why the batches must not be copied, if they must not. Samples one batch. */
-  refusalOf(topic: object, batches: readonly BatchView[]): string | undefined {
+  refusalOf(topic: { readonly name: string }, batches: readonly BatchView[]): string | undefined {
     if (this.cause === undefined) return undefined
-    const evidence = this.#evidence.get(topic) ?? new SchemaEvidence()
+    const evidence = this.#evidence.get(topic) ?? new SchemaEvidence(topic.name)
     this.#evidence.set(topic, evidence)
     const batch = batches.find(({ isControl, recordCount }) => !isControl && recordCount > 0)
     if (batch !== undefined) this.#sample(batch, evidence)

@@ -164,7 +164,7 @@ async function writeRecords(
     (guesses[part] ??= guessLongs(name, part, readAll(), schemas!))
   let count = 0
   let keyless = 0
-  const undecoded = new SchemaEvidence()
+  const undecoded = new SchemaEvidence(name)
   for (const range of ranges) {
     for await (const read of reader.read(range)) {
       for (const record of read) checkSize(name, record)

@@ -2,10 +2,16 @@
 import { expect, test, vi } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
+import { LATEST } from '../../../protocol/codes.ts'
 import { checkSize } from '../../../src/addons/seed/export-omissions.ts'
 import { TopicRequests } from '../../../src/client/admin/topic-requests.ts'
 import { nextRanges, recordsIn } from '../../../src/addons/seed/export-ranges.ts'
-import { type ConsumedRecord, produce, TransactionalProducer } from '../../../src/client/index.ts'
+import {
+  type ConsumedRecord,
+  listOffsets,
+  produce,
+  TransactionalProducer,
+} from '../../../src/client/index.ts'
 import { alterTopicConfigs } from '../../../src/client/admin/configs.ts'
 import { deleteRecordsAt } from '../../../src/client/admin/delete-all-records.ts'
 import { exportFiles, lines, load, NOW, startTarget, text } from './harness.ts'
@@ -57,6 +63,31 @@ test('waits for an open transaction', async () => {
   vi.spyOn(client, 'sleep').mockImplementationOnce(() => producer.commit())
   expect((await exportAndLoad()).values).toEqual(['a', 'b', 'c'])
   await producer.close()
+})
+
+test.each([
+  ['nothing', ['a']],
+  ['abort', ['a']],
+  ['commit', ['a', 'open', 'later']],
+] as const)('waits only if committed records follow an open transaction: %s', async (end, all) => {
+  const { client, exportAndLoad } = await startSource([{ value: 'a' }])
+  const begin = async (value: string) => {
+    const producer = await TransactionalProducer.open({ client, transactionalId: value })
+    const record = { key: null, value: Buffer.from(value), timestamp: NOW }
+    await new Promise((resolve) => producer.send('t', record, resolve))
+    return producer
+  }
+  const open = await begin('open')
+  const later = await begin('later')
+  if (end !== 'nothing') await later[end]()
+  // The marker is written after the coordinator has responded.
+  const markers = end === 'nothing' ? 0 : 1
+  await vi.waitFor(async () =>
+    expect((await listOffsets(client, 't', [0], LATEST)).get(0)).toBe(3 + markers),
+  )
+  vi.spyOn(client, 'sleep').mockImplementationOnce(() => open.commit())
+  expect((await exportAndLoad()).values).toEqual(all)
+  await Promise.all([open.close(), later.close()])
 })
 
 test('keeps the records of other topics that change during the wait for a transaction', async () => {
@@ -124,6 +155,18 @@ test.each([
   const { warnings, exportAndLoad } = await startSource(values.map((one) => ({ value: hex(one) })))
   expect((await exportAndLoad()).values).toHaveLength(values.length)
   expect(warnings).toEqual([])
+})
+
+test.each([
+  'job-KSTREAM-OUTERSHARED-0000000004-store-changelog',
+  'job-paid-left-shared-join-store-changelog',
+])("the times and sides in a join's changelog %s are no schema IDs", async (name) => {
+  const { client, apply } = await startTarget()
+  const records = [{ key: hex('0000019b76daa80000616e6e'), value: hex('0000000004686f6d65') }]
+  await apply(await load({ 'seed.yaml': JSON.stringify({ topics: { [name]: { records } } }) }))
+  const options = { maxRecords: Infinity, registry: undefined, warn: vi.fn(), exported: vi.fn() }
+  const files = await exportFiles(client, { topics: [name], ...options })
+  expect((await load(Object.fromEntries(files))).topics[0].data.records).toHaveLength(1)
 })
 
 fullTest('keeps a record that fitted only because it was compressed', async () => {

@@ -6,13 +6,24 @@ type Part = 'key' | 'value'
 const PREFIX_BYTES = 5
 const INT_BYTES = 4
 const LONG_BYTES = 8
+/**
+ * The changelog of the unmatched records of a left or outer join, as Kafka Streams and samsa/streams
+ * name it. Its keys start with a time and its values with a side, which both resemble a schema ID.
+ */
+const UNMATCHED_CHANGELOG = /-(KSTREAM-OUTERSHARED-\d+|(left|outer)-shared-join)-store-changelog$/
 
 export class SchemaEvidence {
   /** Other binary data can start like an ID, so the fields that start with a zero byte vote. */
   readonly #votes = { key: 0, value: 0 }
+  readonly #topic: string
+
+  constructor(topic: string) {
+    this.#topic = topic
+  }
 
   /** Returns the part of the records that has schema IDs, if the records so far show one. */
   get part(): Part | undefined {
+    if (UNMATCHED_CHANGELOG.test(this.#topic)) return undefined
     if (this.#votes.value > 0) return 'value'
     return this.#votes.key > 0 ? 'key' : undefined
   }
