@@ -288,6 +288,7 @@ async function printRecords(reading: ConsumeRun, selected: SelectedTopic): Promi
   const batches = read(client, topic, {
     codecs: new Codecs(),
     asViews: true,
+    byTime: true,
     from,
     follow,
     ...(follow && { onRetriableError: (error) => reportOutage(context, topic, error) }),

@@ -14,6 +14,7 @@ import type { ConsumedRecord } from '../records/record-view.ts'
 import { LAST_STABLE, type StartingPoint } from '../admin/topic-offsets.ts'
 import { offsetsFromLeaders, type OffsetsQuery, sendListOffsets } from '../admin/topic-offsets.ts'
 import type { TopicStatus } from '../connection/topic-tracker.ts'
+import { TimeMerge } from './time-merge.ts'
 
 export { type ConsumedRecord, EARLIEST, LAST_STABLE, LATEST, type StartingPoint }
 
@@ -37,6 +38,11 @@ export interface ConsumeOptions {
    * had when it started.
    */
   readonly follow?: boolean
+  /**
+   * Merge the partitions by timestamp, unless `follow` is set. Partitions that have no leader at the
+   * start come last. Default: false.
+   */
+  readonly byTime?: boolean
   /**
    * Skip the records of aborted and open transactions (isolation.level=read_committed). Default:
    * false.
@@ -66,6 +72,10 @@ export interface ConsumeOptions {
 type Starts = Map<number, number | StartingPoint>
 
 const METADATA_MAX_AGE_MS = 60_000
+/** A merge holds one response of each partition, so the partitions share this limit. */
+const MAX_MERGE_BYTES = 64 * 1024 * 1024
+const MAX_PARTITION_BYTES = 1024 * 1024
+const MERGE_STEP = { records: 512, bytes: 8 * 1024 * 1024 }
 
 /**
  * Looks up an offset in each of the given partitions, by timestamp or by LATEST, EARLIEST or
@@ -108,7 +118,13 @@ export async function* consume(
     if (partitions.length === 0 || options.signal?.aborted === true) continue
     const starts = await startingOffsets(client, topic, partitions, options)
     const ends = await listOffsets(client, topic, partitions, end)
-    yield* new TopicReader(client, topic, options).read(found, starts, ends)
+    if (options.byTime !== true || starts.size === 1) {
+      yield* new TopicReader(client, topic, options).read(found, starts, ends)
+      continue
+    }
+    const share = Math.min(MAX_PARTITION_BYTES, Math.ceil(MAX_MERGE_BYTES / starts.size))
+    const merging = { ...options, fetching: { partitionMaxBytes: share, ...options.fetching } }
+    yield* new TopicReader(client, topic, merging).readByTime(found, starts, ends)
   }
 }
 
@@ -140,16 +156,18 @@ class TopicReader {
   readonly #topic: string
   readonly #options: ConsumeOptions
   readonly #fetcher: Fetcher
+  readonly #notifier: Notifier
   #isReported = false
 
   constructor(client: Client, topic: string, options: ConsumeOptions) {
     this.#client = client
     this.#topic = topic
     this.#options = options
+    this.#notifier = new Notifier(client.clock)
     const owner = {
       client,
       fetching: client,
-      notifier: new Notifier(client.clock),
+      notifier: this.#notifier,
       isFatal: (error: Error, failingMs: number) =>
         options.onRetriableError === undefined
           ? !client.isTransient(error) || failingMs >= client.requestTimeoutMs
@@ -196,6 +214,50 @@ class TopicReader {
         if (records.length > 0) yield records
         else if (polled.length === 0 && fetcher.isAtEnd()) return
         await fetcher.ready(signal)
+      }
+    } catch (error) {
+      this.#client.invalidateTopic(topic)
+      throw error
+    } finally {
+      fetcher.clear()
+    }
+  }
+
+  /** Like `read`, but pauses each partition until the merge needs its next records. */
+  async *readByTime(
+    found: TopicMetadata,
+    starts: ReadonlyMap<number, number>,
+    ends: ReadonlyMap<number, number>,
+  ): AsyncGenerator<ConsumedRecord[], void, void> {
+    const fetcher = this.#fetcher
+    const topic = this.#topic
+    const { signal, asViews = false } = this.#options
+    const endOf = (partition: number): number => ends.get(partition) ?? 0
+    const unread = [...starts].filter(([partition, start]) => start < endOf(partition))
+    for (const [partition, start] of unread)
+      fetcher.addAt({ topic, partition }, start, endOf(partition))
+    fetcher.setMetadata([found])
+    const merge = new TimeMerge<ConsumedRecord>(unread.map(([partition]) => partition))
+    try {
+      while (merge.awaited.size > 0) {
+        if (signal?.aborted === true) return
+        fetcher.throwIfFailed()
+        const polled = fetcher.take({ ...MERGE_STEP, isEmpty: true, asViews })
+        const taken = new Map(polled.map(({ partition, records }) => [partition, records]))
+        for (const partition of merge.awaited) {
+          // Retention can move the position to the end without a poll result.
+          const position = fetcher.offsetAndEpochOf({ topic, partition })?.offset ?? -1
+          merge.add(partition, taken.get(partition) ?? [], position >= endOf(partition))
+          fetcher.pause({ topic, partition }, !merge.awaited.has(partition))
+        }
+        const hasMoved = merge.awaited.size === 0 || polled.length > 0
+        const records = merge.take()
+        for (const partition of merge.awaited) fetcher.pause({ topic, partition }, false)
+        if (records.length > 0) yield records
+        if (polled.length === 0) fetcher.throwIfFailed()
+        fetcher.startLookups()
+        fetcher.fetch()
+        await (hasMoved ? this.#client.yieldToEventLoop() : this.#notifier.wait(Infinity, signal))
       }
     } catch (error) {
       this.#client.invalidateTopic(topic)
