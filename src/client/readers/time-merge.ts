@@ -37,7 +37,7 @@ export class TimeMerge<Item extends Timed> {
       const queue = this.#queues.pop()!
       const rival = this.#queues.at(-1)
       do taken.push(queue.items[queue.at++]!)
-      while (queue.at < queue.items.length && (rival === undefined || precedes(queue, rival)))
+      while (queue.at < queue.items.length && precedes(queue, rival))
       if (queue.at < queue.items.length) this.#insert(queue)
       else if (!this.#ended.has(queue.partition)) this.awaited.add(queue.partition)
     }
@@ -54,7 +54,8 @@ export class TimeMerge<Item extends Timed> {
   }
 }
 
-function precedes(one: Queue<Timed>, other: Queue<Timed>): boolean {
+function precedes(one: Queue<Timed>, other: Queue<Timed> | undefined): boolean {
+  if (other === undefined) return true
   const earlierBy = other.items[other.at]!.timestamp - one.items[one.at]!.timestamp
   return earlierBy === 0 ? one.partition < other.partition : earlierBy > 0
 }

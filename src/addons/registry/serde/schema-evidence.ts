@@ -7,8 +7,8 @@ const PREFIX_BYTES = 5
 const INT_BYTES = 4
 const LONG_BYTES = 8
 /**
- * The changelog of the unmatched records of a left or outer join, as Kafka Streams and samsa/streams
- * name it. Its keys start with a time and its values with a side, which both resemble a schema ID.
+ * The changelog of the unmatched records of a left or outer join, as Kafka Streams and Samsa name
+ * it. Its keys start with a time and its values with a side, which both resemble a schema ID.
  */
 const UNMATCHED_CHANGELOG = /-(KSTREAM-OUTERSHARED-\d+|(left|outer)-shared-join)-store-changelog$/
 
