@@ -43,12 +43,6 @@ const OTHER_JOBS: readonly Advice[] = [
   { typed: '-Q|offsets', advice: "To look up offsets, use 'samsa kafka get-offsets'." },
   { typed: '-t', advice: "To read a topic, use 'samsa consume', and to write, 'samsa produce'." },
   {
-    typed: 'registry|schema|schemas|subjects',
-    advice:
-      "Manage schemas in the web console or over the REST API of 'samsa start " +
-      "--schema-registry-port 8081'.",
-  },
-  {
     typed: 'exec|shell|pull',
     advice: "Samsa has no container, so run Apache Kafka's scripts as 'samsa kafka TOOL'.",
   },

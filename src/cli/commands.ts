@@ -140,6 +140,13 @@ export const COMMANDS: readonly Command[] = [
     declaration: async () => (await import('./groups/command.ts')).groupsDeclaration,
   },
   {
+    name: 'schemas',
+    group: 'data',
+    summary: 'List, show, register, check and delete schemas',
+    run: async (context, words) => (await import('./schemas/command.ts')).schemas(context, words),
+    declaration: async () => (await import('./schemas/command.ts')).schemasDeclaration,
+  },
+  {
     name: 'transactions',
     group: 'data',
     summary: 'List, describe and abort transactions',

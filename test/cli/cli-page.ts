@@ -115,6 +115,7 @@ Error messages go to standard error. Some commands have additional rules:
 | \`stop\` | 0 also if no broker was running, and 1 if the project has a cluster or a broker in the foreground. |
 | \`produce\` | 1 if any line was not sent. |
 | \`consume\` | 1 if a key or value could not be decoded with its schema. |
+| \`schemas check\` | 1 if the schema is invalid or incompatible. |
 | \`log verify\` | 1 if it finds an error or a warning. |
 | \`log dump\`, \`log index\` | 1 if they find corrupt data. |
 | \`log repair\` | 1 if a log is corrupt and \`--cut\` was not given. |
@@ -159,6 +160,7 @@ const GUIDES: Readonly<Record<string, string>> = {
   example: 'the [list of examples](../../examples/README.md)',
   exercise: 'the [guide to the exercises](../guides/exercises.md)',
   log: '[Damaged partitions](durability.md#damaged-partitions)',
+  schemas: 'the [schema registry guide](../add-ons/schema-registry.md#manage-schemas)',
   'schema-registry': 'the [schema registry guide](../add-ons/schema-registry.md)',
   'rest-proxy': 'the [REST proxy guide](../add-ons/rest-proxy.md)',
   console: 'the [console guide](../add-ons/console.md)',

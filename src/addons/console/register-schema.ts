@@ -1,10 +1,9 @@
 // Registers a schema in any Confluent-compatible registry. The registry checks the schema, its
 // compatibility and the permissions of the console's registry user.
-import { RegistryError } from '../registry/serde/index.ts'
+import { addVersion, RegistryError, type SchemaType } from '../registry/serde/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { NewSchema, Registered } from './contract.ts'
 import { ConsoleError } from './errors.ts'
-import { nullIfRejected } from './subjects.ts'
 
 export async function registerSchema(
   { schemas }: ClusterSession,
@@ -14,13 +13,9 @@ export async function registerSchema(
   const { registry } = schemas.registry()
   const references =
     type === 'PROTOBUF' ? await registry.importsOf(subject, { type, text }, given) : given
-  const before = await registry.versions(subject).catch(nullIfRejected)
-  const path = `/subjects/${encodeURIComponent(subject)}/versions`
-  const body = { schema: text, ...(type !== 'AVRO' && { schemaType: type }), references }
-  const { id } = (await registry.request('POST', path, body).catch(explain)) as { id: number }
-  // A registry responds in the same way if the subject already has the schema.
-  const version = (await registry.versionIn(subject, id).catch(nullIfRejected)) ?? null
-  return { id, version, isNew: version === null || !before?.includes(version) }
+  return addVersion(registry, subject, { type: type as SchemaType, text, references }).catch(
+    explain,
+  )
 }
 
 function explain(error: unknown): never {

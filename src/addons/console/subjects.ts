@@ -3,7 +3,9 @@
 // Confluent-compatible registry.
 import {
   contextPrefixOf,
+  inBatches,
   inContextOf,
+  nullIfRejected,
   readableSchema,
   type RegistryClient,
   RegistryError,
@@ -20,7 +22,6 @@ import { ConsoleError } from './errors.ts'
 
 /** The maximum number of subjects in one request. Each one costs a request to the registry. */
 const MAX_SUMMARIES = 200
-const MAX_CONCURRENT_REQUESTS = 8
 /** The maximum number of referencing schemas that are looked up for one version. */
 const MAX_REFERRERS = 24
 
@@ -118,27 +119,4 @@ function versionIn({ version }: VersionName): number {
 /** Returns the name under which the registry lists a referenced subject. */
 function listedName(referrer: string, subject: string): string {
   return inContextOf(referrer, subject).replace(/^:\.:/, '')
-}
-
-/**
- * Returns null if the registry rejected a request, because the item is gone, the user is not
- * authorized or the endpoint is not implemented. Rethrows other errors.
- */
-export function nullIfRejected(error: unknown): null {
-  if (!(error instanceof RegistryError)) throw error
-  if ((error.status >= 400 && error.status < 500) || error.status === 501) return null
-  throw error
-}
-
-async function inBatches<Item, Result>(
-  items: readonly Item[],
-  signal: AbortSignal,
-  request: (item: Item) => Promise<Result>,
-): Promise<Result[]> {
-  const batches: Result[][] = []
-  for (let at = 0; at < items.length; at += MAX_CONCURRENT_REQUESTS) {
-    signal.throwIfAborted()
-    batches.push(await Promise.all(items.slice(at, at + MAX_CONCURRENT_REQUESTS).map(request)))
-  }
-  return batches.flatMap((batch) => batch)
 }

@@ -1,8 +1,9 @@
-// Fetches topic and group names for completion. The user is waiting at a prompt, so a failure or a
-// timeout results in an empty list instead of an error.
+// Fetches topic, group and subject names for completion. The user is waiting at a prompt, so a
+// failure or a timeout results in an empty list instead of an error.
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { defaultCluster } from '../shared/default-cluster.ts'
+import { defaultRegistryUrl } from '../shared/default-registry.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { withClient } from '../shared/connection.ts'
 import { listGroups } from '../../client/admin/groups.ts'
@@ -17,15 +18,17 @@ export const NAMES_TIMEOUT_MS = 1000
 const UNSAFE_NAME = /^$|^-|[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u
 
 /**
- * Returns the sorted topic or group names of the cluster that `options` selects, without names that
+ * Returns the sorted names in the cluster or registry that `options` selects, without names that
  * match UNSAFE_NAME. Returns an empty list on an error or timeout.
  */
 export async function clusterNames(
   context: CommandContext,
-  kind: 'topics' | 'groups',
+  kind: 'topics' | 'groups' | 'subjects',
   options: ReadonlyMap<string, string>,
 ): Promise<string[]> {
-  const fetching = fetchNames(context, kind, options).catch(() => undefined)
+  const fetching = (
+    kind === 'subjects' ? subjectNames(context, options) : fetchNames(context, kind, options)
+  ).catch(() => undefined)
   const names = await Promise.race([fetching, context.pause(NAMES_TIMEOUT_MS)])
   return (names ?? []).filter((name) => !UNSAFE_NAME.test(name)).toSorted()
 }
@@ -45,6 +48,17 @@ async function fetchNames(
   const chosen = await defaultCluster({ ...context, error: () => undefined }, given)
   const secured = withCommandConfig(chosen.context, chosen.options['command-config'])
   return withClient(secured, chosen.options['bootstrap-server'], list, { checksCluster: false })
+}
+
+async function subjectNames(context: CommandContext, options: ReadonlyMap<string, string>) {
+  const url = options.get('schema-registry') ?? (await defaultRegistryUrl(context))
+  if (/[$`(]/.test(url)) return []
+  const { RegistryClient } = await import('../../addons/registry/bundled-formats.ts')
+  return new RegistryClient({
+    url,
+    network: await context.network(),
+    clock: context.clock,
+  }).subjects()
 }
 
 async function topicNames(client: Client): Promise<string[]> {

@@ -8,7 +8,7 @@ import { SCRIPTS } from './scripts.ts'
 export const completionDeclaration = {
   name: 'completion',
   summary:
-    'Print a tab completion script for commands, options, topics and groups. To enable it, ' +
+    'Print a tab completion script for commands, options, topics, groups and subjects. To enable it, ' +
     'add the example line for your shell to ~/.bashrc, ~/.zshrc or ' +
     '~/.config/fish/config.fish',
   operands: ['bash|zsh|fish'],

@@ -1,5 +1,6 @@
 // Works out from the command declarations what may be typed next on a command line.
 import { ownValue } from '../../../base/own-value.ts'
+import { LEVELS } from '../../addons/registry/config.ts'
 import {
   describeOption,
   type CommandDeclaration,
@@ -19,7 +20,7 @@ export type Expectation =
   | { readonly kind: 'words'; readonly choices: readonly Choice[] }
   | { readonly kind: 'files' | 'directories' }
   | {
-      readonly kind: 'topics' | 'groups'
+      readonly kind: 'topics' | 'groups' | 'subjects'
       /** The values of the options that were typed before, by long name. */
       readonly options: ReadonlyMap<string, string>
     }
@@ -127,6 +128,8 @@ function forPlaceholder(
   }
   if (name === 'DIR' || name === 'FOLDER') return { kind: 'directories' }
   if (/^(FILE|PATH|COMMAND)$|\.[a-z]+$/.test(name)) return { kind: 'files' }
+  if (name === 'LEVEL' && 'schema-registry' in declared) return wordsOf(LEVELS)
+  if (name === 'SUBJECT') return { kind: 'subjects', options }
   if (!('bootstrap-server' in declared)) return NOTHING
   if (name === 'TOPIC') return { kind: 'topics', options }
   return name === 'GROUP' ? { kind: 'groups', options } : NOTHING

@@ -30,7 +30,7 @@ export async function complete(
     : await expectationOf(commands, words.slice(0, -1), current)
   let kind: string = expected.kind
   let choices: readonly Choice[] = expected.kind === 'words' ? expected.choices : []
-  if (expected.kind === 'topics' || expected.kind === 'groups') {
+  if ('options' in expected) {
     const { clusterNames } = await import('./cluster-names.ts')
     const names = await clusterNames(context, expected.kind, expected.options)
     kind = 'names'

@@ -6,9 +6,9 @@ import { isSchemaError, SUBJECT_NOT_FOUND } from '../../addons/registry/serde/sc
 import { EncodingError, TopicEncoder } from '../../addons/registry/serde/topic-encoder.ts'
 import { columnTypesOf } from '../../addons/seed/column-types.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { asFailure, fileCodec, type Formats, openSchemas } from '../shared/record-schemas.ts'
+import { fileCodec, type Formats, openSchemas } from '../shared/record-schemas.ts'
 import { SCHEMA_ID, type SchemaOptions, type SchemaWriter } from '../shared/record-schemas.ts'
-import { isSchemaText, schemaOfFile, unresolvedNameIn } from '../shared/schema-files.ts'
+import { isSchemaText, referenceAdvice, schemaOfFile } from '../shared/schema-files.ts'
 import { withReferences } from '../shared/schema-files.ts'
 
 /** A writer is undefined if that part has no schema. */
@@ -101,18 +101,8 @@ async function namedWriter(source: Source, part: Part): Promise<SchemaWriter | u
     if (!isSchemaError(error)) throw error
     if (error.code === SUBJECT_NOT_FOUND && references.length === 0)
       throw missingSubject(subject, part)
-    const unresolved = unresolvedNameIn(error)
-    const missing = unresolved?.missingImport
-    const advice = `If the schema refers to another subject, add --${part}-reference NAME=SUBJECT.`
-    if (missing === undefined) {
-      throw unresolved
-        ? new StartFailure(`${error.message} ${advice}`, EXIT_FAILURE, error)
-        : asFailure(error)
-    }
-    throw new StartFailure(
-      `${error.message} Register the imported file first, by running this command with ` +
-        `empty input and --value-schema ${missing} --value-subject ${missing}. ${advice}`,
-    )
+    const advice = referenceAdvice(error, `--${part}-reference`)
+    throw new StartFailure(error.message + advice, EXIT_FAILURE, error)
   }
 }
 

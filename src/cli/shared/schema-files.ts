@@ -1,14 +1,16 @@
 // Reads the schema file that `--value-schema` or `--key-schema` names, and determines its format
 // and references.
+import { isError } from '../../../base/built-in-types.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { ImportFormatError } from '../../addons/record-files/fields.ts'
 import { avroSchemaOf, isAvroFile } from '../../addons/record-files/avro-file.ts'
 import { wrappedSchema } from '../../addons/seed/wrapped-schema.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
-import { UnresolvedName } from '../../addons/registry/formats/errors.ts'
+import type { UnresolvedName } from '../../addons/registry/formats/errors.ts'
 import type { RegistryClient, SchemaToRegister } from '../../addons/registry/serde/index.ts'
 import { type CommandContext, readText } from './context.ts'
+import { shellWord } from './hints.ts'
 
 /** Whether the file is a schema in text form. Other files are treated as Protobuf descriptors. */
 export function isSchemaText(path: string): boolean {
@@ -70,5 +72,18 @@ export async function withReferences(
 
 /** Returns the unresolved name for which the parser or a registry rejected a schema, if any. */
 export function unresolvedNameIn(rejection: Error): UnresolvedName | undefined {
-  return [rejection, rejection.cause].find((each) => each instanceof UnresolvedName)
+  // The bundle of the formats has its own copy of the class.
+  return [rejection, rejection.cause].find(
+    (each): each is UnresolvedName => isError(each) && 'missingImport' in each,
+  )
+}
+
+/** Returns the next step for a schema that was rejected for an unresolved name, or else ''. */
+export function referenceAdvice(rejection: Error, option: string): string {
+  const unresolved = unresolvedNameIn(rejection)
+  if (unresolved === undefined) return ''
+  const advice = ` If the schema refers to another subject, add ${option} NAME=SUBJECT.`
+  if (unresolved.missingImport === undefined) return advice
+  const path = shellWord(unresolved.missingImport)
+  return ` Add the imported file to this registry first, as in 'samsa schemas register ${path} --schema ${path}'.${advice}`
 }

@@ -16,6 +16,8 @@ export {
   SchemaRecords,
   transformRefusal,
 } from './schema-records.ts'
+export { addVersion, checkSchema, deleteVersions } from './subject-admin.ts'
+export { inBatches, nullIfRejected } from './subject-admin.ts'
 export { openValueSerde } from './value-serde.ts'
 export { type SchemaKey, schemaKeyOf } from './wire.ts'
 export { contextPrefixOf, inContextOf } from './contexts.ts'

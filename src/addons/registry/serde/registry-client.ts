@@ -19,6 +19,7 @@ import { parseProto } from '../formats/protobuf/syntax.ts'
 import { wellKnownFile } from '../formats/protobuf/well-known.ts'
 import { truncateText } from '../formats/errors.ts'
 import { contextPrefixOf, inContextOf, withoutContext } from './contexts.ts'
+import { INVALID_SCHEMA } from './schema-errors.ts'
 import type { SchemaKey } from './wire.ts'
 
 export interface RegistryOptions {
@@ -252,8 +253,8 @@ export class RegistryClient {
     return this.#call(method, path, body)
   }
 
-  async subjects(): Promise<string[]> {
-    return (await this.#list('/subjects')).map(String)
+  async subjects({ withDeleted = false } = {}): Promise<string[]> {
+    return (await this.#list(`/subjects${withDeleted ? '?deleted=true' : ''}`)).map(String)
   }
 
   async versions(subject: string, { withDeleted = false } = {}): Promise<number[]> {
@@ -279,10 +280,10 @@ export class RegistryClient {
 
   /**
    * Returns a subject's compatibility level, and whether it is inherited from the subject's context
-   * or the registry's default.
+   * or the registry's default. The subject '' stands for that default.
    */
   async effectiveCompatibility(subject: string): Promise<{ level: string; isInherited: boolean }> {
-    const own = `/config/${encodeURIComponent(Buffer.from(subject).toString())}`
+    const own = configPathOf(subject)
     // Only `defaultToGlobal` finds the level of a context, but not every registry supports it.
     for (const path of [own, `${own}?defaultToGlobal=true`, '/config']) {
       const config = (await this.#call('GET', path).catch((error: RegistryError) => {
@@ -292,7 +293,12 @@ export class RegistryClient {
       const level = config?.compatibilityLevel ?? config?.compatibility
       if (typeof level === 'string') return { level, isInherited: path !== own }
     }
-    throw this.#unexpectedResponse()
+    throw this.unexpectedResponse()
+  }
+
+  async setCompatibility(subject: string, level: string): Promise<void> {
+    const response = await this.#call('PUT', configPathOf(subject), { compatibility: level })
+    if (response === null) throw this.unexpectedResponse()
   }
 
   /** Returns the IDs of the schemas that reference a version. */
@@ -330,22 +336,41 @@ export class RegistryClient {
   async register(
     subject: string,
     given: SchemaToRegister,
-    { isLookUp = false } = {},
+    options: { readonly isLookUp?: boolean } = {},
   ): Promise<RegisteredSchema> {
-    const { type, text, references = await this.importsOf(subject, given) } = given
-    const body = { schema: text, ...(type !== 'AVRO' && { schemaType: type }), references }
+    return this.currentSchema(await this.submit(subject, given, options), subject)
+  }
+
+  /** Like `register`, but returns only the ID, so Samsa need not be able to parse the schema. */
+  async submit(
+    subject: string,
+    given: SchemaToRegister,
+    { isLookUp = false } = {},
+  ): Promise<number> {
+    const body = await this.bodyOf(subject, given)
     const path = pathOf(subject) + (isLookUp ? '' : '/versions')
     const response = await this.#call('POST', path, body).catch(async (error: RegistryError) => {
       // A registry has one code for all invalid schemas, so our own parser supplies the cause.
-      if (error.code === 42_201)
+      if (error.code === INVALID_SCHEMA)
         await this.#parseSchema(body, subject, true).catch(
           (cause: unknown) => (error.cause = cause),
         )
       throw error
     })
     const id = (response as SchemaResponse | null)?.id
-    if (typeof id !== 'number') throw this.#unexpectedResponse()
-    return this.currentSchema(id, subject)
+    if (typeof id !== 'number') throw this.unexpectedResponse()
+    return id
+  }
+
+  /** Parses a new schema with the references that it has in this registry. */
+  async validate(subject: string, given: SchemaToRegister): Promise<void> {
+    await this.#parseSchema(await this.bodyOf(subject, given), subject, true)
+  }
+
+  /** Returns a schema in the form of the registry's requests. */
+  async bodyOf(subject: string, given: SchemaToRegister) {
+    const { type, text, references = await this.importsOf(subject, given) } = given
+    return { schema: text, ...(type !== 'AVRO' && { schemaType: type }), references }
   }
 
   /**
@@ -480,14 +505,14 @@ export class RegistryClient {
       !Array.isArray(references) ||
       !references.every(isReference)
     ) {
-      throw this.#unexpectedResponse()
+      throw this.unexpectedResponse()
     }
     return response as SchemaResponse
   }
 
   async #list(path: string): Promise<unknown[]> {
     const list = await this.#call('GET', path)
-    if (!Array.isArray(list)) throw this.#unexpectedResponse()
+    if (!Array.isArray(list)) throw this.unexpectedResponse()
     return list as unknown[]
   }
 
@@ -558,7 +583,7 @@ export class RegistryClient {
     )
   }
 
-  #unexpectedResponse(): RegistryError {
+  unexpectedResponse(): RegistryError {
     return new RegistryError(
       `Unexpected response from ${this.#urls[0]!.origin}. Check that the URL points to a ` +
         'schema registry.',
@@ -611,8 +636,14 @@ function subjectQuery(subject: string, separator = '?'): string {
   return `${separator}subject=${encodeURIComponent(Buffer.from(subject).toString())}`
 }
 
-function pathOf(subject: string): string {
+export function pathOf(subject: string): string {
   return `/subjects/${encodeURIComponent(Buffer.from(subject).toString())}`
+}
+
+function configPathOf(subject: string): string {
+  return subject === ''
+    ? '/config'
+    : `/config/${encodeURIComponent(Buffer.from(subject).toString())}`
 }
 
 function parsedOrNull(body: string): unknown {

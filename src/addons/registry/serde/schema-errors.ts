@@ -2,6 +2,7 @@
 // its own copy of their classes.
 
 export const SUBJECT_NOT_FOUND = 40_401
+export const INVALID_SCHEMA = 42_201
 
 /** InvalidRecord, InvalidSchema or RegistryError. Only the last has a status and a code. */
 export type SchemaError = Error & { readonly status?: number; readonly code?: number }

@@ -1,0 +1,57 @@
+// The actions of `samsa schemas` that send a schema file to the registry.
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
+import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
+import type { SchemaToRegister } from '../../addons/registry/serde/index.ts'
+import { isSchemaError } from '../../addons/registry/serde/schema-errors.ts'
+import { referenceAdvice, withReferences } from '../shared/schema-files.ts'
+import { print, printMessage, type Run } from './request.ts'
+import { explainMissing } from './subjects.ts'
+
+export async function register(run: Run): Promise<number> {
+  const { formats, registry, options } = run
+  const subject = run.subjects[0]!
+  const added = await formats
+    .addVersion(registry, subject, await resolvedSchema(run))
+    .catch((error: unknown) => {
+      if (!isSchemaError(error)) throw error
+      const advice = referenceAdvice(error, '--reference')
+      throw new StartFailure(error.message + advice, EXIT_FAILURE, error)
+    })
+  const { id, version, isNew } = added
+  const place = `${version === null ? 'a version' : `version ${version}`} of ${subject} (ID ${id})`
+  const message = isNew
+    ? `Registered ${options.schema} as ${place}`
+    : `${options.schema} is already ${place}`
+  printMessage(run, { subject, version, id, isNew }, message)
+  const latest = isNew ? version : await registry.latestVersion(subject)
+  if (latest !== version)
+    run.context.error(`samsa: The latest version is still ${latest}, which producers may use.\n`)
+  return 0
+}
+
+export async function check(run: Run): Promise<number> {
+  const { formats, registry, options, version } = run
+  const subject = run.subjects[0]!
+  const { level, isNewSubject, reasons } = await formats
+    .checkSchema(registry, subject, await resolvedSchema(run), version)
+    .catch(explainMissing(run, subject))
+  const isCompatible = reasons.length === 0
+  const against = typeof version === 'number' ? `version ${version} of ${subject}` : subject
+  const verdict = isNewSubject
+    ? `${isCompatible ? 'valid' : 'not valid'}. The subject ${subject} has no versions yet`
+    : `${isCompatible ? 'compatible' : 'not compatible'} with ${against} (${level})`
+  const details = reasons.flatMap((reason) =>
+    wrapText(reason, TERMINAL_COLUMNS - 2).map((line, i) => `${i === 0 ? '-' : ' '} ${line}`),
+  )
+  const lines = [
+    ...wrapText(`${options.schema} is ${verdict}${isCompatible ? '' : ':'}`),
+    ...details,
+  ]
+  print(run, [{ subject, isCompatible, level, isNewSubject, reasons }], lines)
+  return isCompatible ? 0 : EXIT_FAILURE
+}
+
+function resolvedSchema({ registry, subjects, schema, options }: Run): Promise<SchemaToRegister> {
+  const references = options.reference.flatMap((list) => list.split(','))
+  return withReferences(registry, subjects[0]!, schema!, references)
+}

@@ -1,0 +1,20 @@
+// Finds the schema registry for a command that does not connect to a broker.
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
+import type { CommandContext } from './context.ts'
+import { defaultCluster, ownRegistryUrl } from './default-cluster.ts'
+
+/** Returns the registry that `produce` and `consume` would use. Rejects with StartFailure. */
+export async function defaultRegistryUrl(context: CommandContext): Promise<string> {
+  const other = 'To use another registry, pass --schema-registry URL.'
+  const chosen = await defaultCluster(context, {}).catch((error: unknown) => {
+    if (!(error instanceof StartFailure)) throw error
+    // The error's own advice names --bootstrap-server.
+    const problem = "The project's broker is not ready, so its schema registry is unavailable."
+    throw new StartFailure(`${problem} See 'samsa status'. ${other}`, EXIT_FAILURE, error)
+  })
+  const url = await ownRegistryUrl(chosen.context, chosen.options)
+  if (url !== undefined) return url
+  throw new StartFailure(
+    `Found no schema registry. Start the broker with --schema-registry-port 8081. ${other}`,
+  )
+}
