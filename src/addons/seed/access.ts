@@ -1,6 +1,5 @@
 // Creates the users and ACLs of a seed.
 import type { Logger } from '../../../base/logger.ts'
-import { printable } from '../../../base/printable.ts'
 import type { Random } from '../../../base/random.ts'
 import {
   ANY_ACL_FILTER,
@@ -17,6 +16,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { lacksAuthorizer } from './broker-config.ts'
+import type { SeedChange } from './report.ts'
 import type { SeedAcl } from './seed.ts'
 
 const ITERATIONS = 4096
@@ -26,23 +26,23 @@ const NO_AUTHORIZER = "Skipping the seed's ACLs, because authorizer.class.name i
 interface AccessOptions {
   readonly random: Random
   readonly log: Logger
-  /** In durable data, a user or an ACL may have been removed on purpose, so each is logged. */
-  readonly isDurable: boolean
+  readonly isDryRun?: boolean
 }
 
 /** Creates the users that have no SCRAM credential. A user that exists is left alone. */
 export async function createMissingUsers(
   client: Client,
   users: ReadonlyMap<string, string>,
-  { random, log, isDurable }: AccessOptions,
-): Promise<void> {
-  if (users.size === 0) return
+  { random, isDryRun }: AccessOptions,
+): Promise<SeedChange[]> {
+  if (users.size === 0) return []
   const { saltedPassword, SCRAM_TYPES } = await import('../../security/scram.ts')
   const described = await client.send(DescribeUserScramCredentials, { users: null })
   if (described.errorCode !== errors.NONE) throw new KafkaError(described.errorCode, 'list users')
   const existing = new Set(described.results.map(({ user }) => user))
   const missing = [...users].filter(([name]) => !existing.has(name))
-  if (missing.length === 0) return
+  const changes = missing.map(([name]) => accessChange(`Created user ${name}`))
+  if (missing.length === 0 || isDryRun) return changes
   // A request may name each user only once, so each mechanism needs its own request.
   for (const algorithm of ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const) {
     const mechanism = SCRAM_TYPES[algorithm]
@@ -55,27 +55,34 @@ export async function createMissingUsers(
     const failed = results.find(({ errorCode }) => errorCode !== errors.NONE)
     if (failed !== undefined) throw new KafkaError(failed.errorCode, `add the user ${failed.user}`)
   }
-  const created = missing.map(([name]) => printable(name))
-  if (isDurable) log.info(`Created the seed's users: ${created.join(', ')}`)
+  return changes
 }
 
 /** Creating an ACL that already exists has no effect. */
 export async function createAcls(
   client: Client,
   creations: readonly SeedAcl[],
-  { log, isDurable }: AccessOptions,
-): Promise<void> {
-  if (creations.length === 0) return
-  if (await lacksAuthorizer(client)) return log.warn(NO_AUTHORIZER)
-  const missing = isDurable ? await missingAcls(client, creations) : []
+  { log, isDryRun }: AccessOptions,
+): Promise<SeedChange[]> {
+  if (creations.length === 0) return []
+  const skip = (): SeedChange[] => {
+    log.warn(NO_AUTHORIZER)
+    return []
+  }
+  if (await lacksAuthorizer(client)) return skip()
+  const missing = await missingAcls(client, creations)
+  const changes = missing.map((acl) => accessChange(`Created ACL: ${acl}`))
+  if (isDryRun) return changes
   const { results } = await client.send(CreateAcls, { creations })
   const failed = results.findIndex(({ errorCode }) => errorCode !== errors.NONE)
-  if (failed === -1) return missing.forEach((acl) => log.info(`Created the seed's ACL: ${acl}`))
+  if (failed === -1) return changes
   const { errorCode } = results[failed]!
-  if (errorCode !== errors.SECURITY_DISABLED) {
-    throw new KafkaError(errorCode, `create an ACL on ${creations[failed]!.resourceName}`)
-  }
-  log.warn(NO_AUTHORIZER)
+  if (errorCode === errors.SECURITY_DISABLED) return skip()
+  throw new KafkaError(errorCode, `create an ACL on ${creations[failed]!.resourceName}`)
+}
+
+function accessChange(message: string): SeedChange {
+  return { kind: 'access', message }
 }
 
 /** Describes the ACLs that the cluster does not have yet. */
@@ -84,7 +91,7 @@ async function missingAcls(client: Client, wanted: readonly SeedAcl[]): Promise<
   const missing = new Set(errorCode === errors.NONE ? wanted.map(aclText) : [])
   for (const { acls, patternType: resourcePatternType, ...resource } of resources)
     for (const acl of acls) missing.delete(aclText({ ...resource, ...acl, resourcePatternType }))
-  return [...missing].map(printable)
+  return [...missing]
 }
 
 function aclText(acl: SeedAcl): string {

@@ -1,4 +1,6 @@
-// Writes a seed to a cluster. Every step adds only what is missing, so it is safe to repeat.
+// Applies a seed to a cluster like a migration. Every step adds only what is missing and deletes
+// nothing, so it is safe to repeat.
+import { pushAll } from '../../../base/arrays.ts'
 import { getOrCreate } from '../../../base/maps.ts'
 import type { Random } from '../../../base/random.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -16,14 +18,21 @@ import type { RestHandler } from '../../net/rest/exchange.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import { Coordinator } from '../../client/connection/coordinator.ts'
 import { createAcls, createMissingUsers } from './access.ts'
-import { warnOfDifferences } from './differences.ts'
 import { forEachTopic } from './each-topic.ts'
 import { Markers } from './markers.ts'
+import { fillTopic, migrateTopic, type TopicOutcome } from './migration.ts'
 import { fitsPartitions, maxSizeOf, splitByPartition } from './partitioning.ts'
 import { registerSchemas } from './registration.ts'
+import { differencesWarning, type SeedChange, type SeedResult } from './report.ts'
 import { withRetries } from './retry.ts'
-import type { Seed, SeedOffsets, SeedSchema, SeedTopic } from './seed.ts'
-import { endOffsetsOf, writeTopic } from './topic-writer.ts'
+import {
+  reloadAdvice,
+  type Seed,
+  type SeedOffsets,
+  type SeedSchema,
+  type SeedTopic,
+} from './seed.ts'
+import { endOffsetsOf } from './topic-writer.ts'
 import { type CreateOptions, createMissingTopics } from './topics.ts'
 
 export interface ApplyOptions extends CreateOptions {
@@ -43,13 +52,13 @@ export interface ApplyOptions extends CreateOptions {
   readonly beforeTopics?: () => Promise<void>
   /** Resolves when all brokers know the topics that were just created. */
   readonly syncMetadata?: () => Promise<void> | undefined
-}
-
-export interface SeedResult {
-  readonly createdTopics: number
-  readonly writtenRecords: number
-  /** The topics whose seed records were skipped, usually because they already had records. */
-  readonly keptTopics: readonly string[]
+  /**
+   * The command that returns the whole cluster to the seed, which the warning about differences
+   * names. Default: a reload of the seed's topics.
+   */
+  readonly resetCommand?: string | undefined
+  /** The URL of `registry`, for the advice to reload. */
+  readonly registryUrl?: string | undefined
 }
 
 const PROGRESS_INTERVAL_MS = 2000
@@ -60,6 +69,7 @@ const PROGRESS_INTERVAL_MS = 2000
  */
 const SEEDED_METADATA = 'Af//////////'
 const NO_MEMBER = { memberId: '', generationId: -1 }
+const UNCHANGED: TopicOutcome = { changes: [], differences: [], writtenRecords: 0, isKept: false }
 
 /** Rejects with StartFailure or a Kafka client error. */
 export async function applySeed(
@@ -67,48 +77,91 @@ export async function applySeed(
   seed: Seed,
   options: ApplyOptions,
 ): Promise<SeedResult> {
-  const { log, nowMs, keepsRecords = false } = options
+  const { log, resetCommand } = options
   // Schemas come first, because the registry may reject one that has changed.
-  if (seed.schemas.length > 0)
-    setSchemaIds(seed, await registerSchemas(options.registry!, seed, log))
+  const schemas = await registerSchemas(options.registry!, seed, options)
+  if (seed.schemas.length > 0) setSchemaIds(seed, schemas.ids)
   await options.beforeTopics?.()
   const created = await createMissingTopics(client, seed.topics, options)
-  await options.syncMetadata?.()
-  const markers = options.isDurable ? new Markers(client) : undefined
-  let writtenRecords = 0
-  let reportAt = client.clock.monotonic() + PROGRESS_INTERVAL_MS
-  const written = (count: number): void => {
-    writtenRecords += count
-    if (client.clock.monotonic() < reportAt) return
-    reportAt = client.clock.monotonic() + PROGRESS_INTERVAL_MS
-    log.info(`Wrote ${writtenRecords} seed ${writtenRecords === 1 ? 'record' : 'records'}`)
-  }
+  if (!options.isDryRun) await options.syncMetadata?.()
   const requests = new TopicRequests(client)
-  const kept = await forEachTopic(seed.topics, { log, sizeOf }, async (topic, topicLog) => {
-    const { name, data } = topic
-    const how = { log: topicLog, nowMs, keepsRecords, markers, written }
-    const isKept = data !== undefined && !(await writeTopic(requests, topic, data, how))
-    if (!created.has(name)) await warnOfDifferences(requests, topic, { isKept, log: topicLog })
-    return isKept ? [name] : []
+  const outcomes = await applyTopics(requests, seed, created, options)
+  const changes = [...schemas.changes, ...outcomes.flatMap((outcome) => outcome.changes)]
+  const keptTopics = seed.topics.filter((_, i) => outcomes[i]!.isKept).map(({ name }) => name)
+  pushAll(changes, await applyOffsets(requests, seed, outcomes, options))
+  pushAll(changes, await createMissingUsers(client, seed.users, options))
+  // ACLs come last, because they may deny the steps above to this client.
+  pushAll(changes, await createAcls(client, seed.acls, options))
+  const ofTopics = outcomes.flatMap(({ differences: clauses }, i) =>
+    clauses.length === 0
+      ? []
+      : `Topic ${seed.topics[i]!.name} differs from the seed: ${clauses.join('; ')}.`,
+  )
+  const differences = [...ofTopics, ...schemas.differences]
+  if (differences.length > 0) {
+    const remedies = [
+      ...(schemas.differences.length > 0 ? ['Delete the later versions from the registry.'] : []),
+      ...(ofTopics.length > 0 ? [reloadAdvice(client.target, seed, options.registryUrl)] : []),
+    ]
+    const reset = `To delete all data and load the seed again, run: ${resetCommand}`
+    log.warn(differencesWarning(differences, resetCommand ? reset : remedies.join(' ')))
+  }
+  const writtenRecords = outcomes.reduce((sum, outcome) => sum + outcome.writtenRecords, 0)
+  return { createdTopics: created.size, writtenRecords, keptTopics, changes, differences }
+}
+
+async function applyTopics(
+  requests: TopicRequests,
+  { topics }: Seed,
+  created: ReadonlySet<string>,
+  { log, nowMs, isDurable, keepsRecords = false, isDryRun = false }: ApplyOptions,
+): Promise<TopicOutcome[]> {
+  const { clock } = requests.client
+  const markers = isDurable ? new Markers(requests.client) : undefined
+  let total = 0
+  let reportAt = clock.monotonic() + PROGRESS_INTERVAL_MS
+  const written = (count: number): void => {
+    total += count
+    if (clock.monotonic() < reportAt) return
+    reportAt = clock.monotonic() + PROGRESS_INTERVAL_MS
+    log.info(`Wrote ${total} seed ${total === 1 ? 'record' : 'records'}`)
+  }
+  const outcomes = await forEachTopic(topics, { log, sizeOf }, async (topic, topicLog) => {
+    const how = { log: topicLog, nowMs, keepsRecords, markers, written, isDryRun }
+    if (created.has(topic.name)) return fillTopic(requests, topic, how)
+    // A topic from the command line is only created.
+    if (topic.folder === undefined) return UNCHANGED
+    return migrateTopic(requests, topic, how)
   })
-  const keptTopics = kept.flat()
-  await markers?.removeGroup()
-  const isSeeded = ({ name, data }: SeedTopic): boolean =>
-    data === undefined ? created.has(name) : !keptTopics.includes(name)
-  const recordCounts = new Map<SeedTopic, number[]>()
+  if (!isDryRun) await markers?.removeGroup()
+  return outcomes
+}
+
+async function applyOffsets(
+  requests: TopicRequests,
+  seed: Seed,
+  outcomes: readonly TopicOutcome[],
+  options: ApplyOptions,
+): Promise<SeedChange[]> {
+  const byName = new Map(seed.topics.map(({ name }, i) => [name, outcomes[i]!]))
+  const has = ({ name }: SeedTopic, kind: SeedChange['kind']): boolean =>
+    byName.get(name)!.changes.some((change) => change.kind === kind)
+  const isSeeded = (topic: SeedTopic): boolean =>
+    topic.data === undefined ? has(topic, 'topic') : !byName.get(topic.name)!.isKept
+  const how = { ...options, recordCounts: new Map<SeedTopic, number[]>() }
+  const changes: SeedChange[] = []
   for (const offsets of seed.offsets) {
+    const { group, topic } = offsets
     const changelogs = changelogsOf(seed, offsets)
     // A changelog that was already there may be ahead of the seed's offsets.
-    const hasSeededState = changelogs.length > 0 && changelogs.every(isSeeded)
-    await commitMissing(requests, offsets, hasSeededState ? SEEDED_METADATA : '', {
-      log,
-      recordCounts,
-    })
+    const metadata = changelogs.length > 0 && changelogs.every(isSeeded) ? SEEDED_METADATA : ''
+    // A dry run has not created the partitions.
+    const isPlanned = options.isDryRun && (has(topic, 'topic') || has(topic, 'partitions'))
+    if (!isPlanned && !(await commitMissing(requests, offsets, metadata, how))) continue
+    const message = `Set the offsets of group ${group} for topic ${topic.name}`
+    changes.push({ kind: 'offsets', message })
   }
-  await createMissingUsers(client, seed.users, options)
-  // ACLs come last, because they may deny the steps above to this client.
-  await createAcls(client, seed.acls, options)
-  return { createdTopics: created.size, writtenRecords, keptTopics }
+  return changes
 }
 
 function sizeOf({ name, partitions, data }: SeedTopic): TopicSize {
@@ -134,15 +187,15 @@ function changelogsOf({ topics }: Seed, { group, position }: SeedOffsets): SeedT
 }
 
 /**
- * Commits the seed's offsets for the partitions in which the group has none. `recordCounts` keeps
- * the results of `countRecords` for the next group.
+ * Commits the seed's offsets for the partitions in which the group has none, and returns whether
+ * there were any. `recordCounts` keeps the results of `countRecords` for the next group.
  */
 async function commitMissing(
   requests: TopicRequests,
   { group, topic, position }: SeedOffsets,
   metadata: string,
-  { log, recordCounts }: { log: ApplyOptions['log']; recordCounts: Map<SeedTopic, number[]> },
-): Promise<void> {
+  { log, isDryRun, recordCounts }: ApplyOptions & { recordCounts: Map<SeedTopic, number[]> },
+): Promise<boolean> {
   const { client } = requests
   const { name } = topic
   const committed = (await committedOffsets(client, group)).get(name)
@@ -157,16 +210,18 @@ async function commitMissing(
     if (offset === undefined || committed?.has(partition)) continue
     missing.set(partition, { offset: Math.min(offset, end), leaderEpoch: NO_EPOCH, metadata })
   }
-  if (missing.size === 0) return
+  if (missing.size === 0 || isDryRun) return missing.size > 0
   const target = { groupId: group, coordinator: new Coordinator(client, 'group', group) }
   try {
     await withRetries(client, name, () =>
       commitOffsetsAndMetadata(client, target, new Map([[name, missing]]), NO_MEMBER),
     )
+    return true
   } catch (error) {
     // The coordinator accepts a commit from a non-member only for a consumer group that is empty.
     if (!hasCode(error, errors.UNKNOWN_MEMBER_ID, errors.GROUP_ID_NOT_FOUND)) throw error
     log.warn(`Not seeding the offsets of group ${group} for topic ${name}: the group is in use`)
+    return false
   }
 }
 

@@ -1,39 +1,42 @@
-// Warns if a topic that already exists differs from its declaration in a seed folder.
-import type { Logger } from '../../../base/logger.ts'
+// Compares a topic that already exists with its declaration in a seed folder.
 import type { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { hasLostRecords } from './retention.ts'
-import { reloadAdvice, type SeedTopic } from './seed.ts'
-import { hasOtherSeedRecords } from './topic-writer.ts'
+import type { SeedTopic } from './seed.ts'
+import { originOfRecords } from './topic-writer.ts'
 
-const SIZE_KEY = 'max.message.bytes'
+export interface Setting {
+  readonly key: string
+  readonly actual: string
+  readonly wanted: string
+}
 
-/** `isKept` means that the topic already had records, so that the seed's were not written. */
-export async function warnOfDifferences(
+/** Returns the settings of the seed that the topic lacks. */
+export async function differingSettings(
+  requests: TopicRequests,
+  { name, config }: SeedTopic,
+): Promise<Setting[]> {
+  if (config.size === 0) return []
+  const described = await requests.describeConfigs(name, [...config.keys()])
+  const values = new Map(described.configs.map((each) => [each.name, each.value ?? '']))
+  return [...config]
+    .map(([key, wanted]) => ({ key, wanted, actual: values.get(key) ?? wanted }))
+    .filter(({ actual, wanted }) => normalizeValue(actual) !== normalizeValue(wanted))
+}
+
+/** Returns clauses that say why a topic which has had records lacks those of the seed. */
+export async function recordDifferences(
   requests: TopicRequests,
   topic: SeedTopic,
-  { isKept, log }: { readonly isKept: boolean; readonly log: Logger },
-): Promise<void> {
-  const { name, config, folder } = topic
-  if (folder === undefined || (config.size === 0 && !isKept)) return
-  const described = await requests.describeConfigs(name, [SIZE_KEY, ...config.keys()])
-  const actual = new Map(described.configs.map((each) => [each.name, each.value ?? '']))
-  const differences = [...config]
-    .filter(
-      ([key, value]) =>
-        actual.has(key) && normalizeValue(actual.get(key)!) !== normalizeValue(value),
-    )
-    .map(([key, value]) => `${key} is ${actual.get(key)} instead of ${value}`)
-  if (isKept && (await hasOtherSeedRecords(requests, topic, Number(actual.get(SIZE_KEY))))) {
-    differences.push('its record files or their options have changed')
-  }
-  if (isKept && (await hasLostRecords(requests, topic))) {
-    differences.push('retention or a client has deleted its oldest records')
-  }
-  if (differences.length === 0) return
-  log.warn(
-    `Topic ${name} differs from the seed: ${differences.join('; ')}. ` +
-      reloadAdvice(requests.client.target, topic),
-  )
+): Promise<string[]> {
+  const origin = await originOfRecords(requests, topic)
+  if (topic.data === undefined)
+    return origin === 'another seed' ? ['it has the records of an earlier seed'] : []
+  if (origin === 'a client') return ["it had other records, so the seed's were not written"]
+  const hasLost = await hasLostRecords(requests, topic)
+  return [
+    ...(origin === 'another seed' ? ['its record files or their options have changed'] : []),
+    ...(hasLost ? ['retention or a client has deleted its oldest records'] : []),
+  ]
 }
 
 /** Returns the same text for all spellings of a configuration value. */

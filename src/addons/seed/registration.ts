@@ -2,9 +2,12 @@
 //
 // A schema that equals an earlier version of its subject does not become the latest version again.
 import { isError } from '../../../base/built-in-types.ts'
-import type { Logger } from '../../../base/logger.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
+import { withKind } from '../../../base/failure-kind.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
+import type { ResolvedReference, Schema, SchemaType } from '../registry/formats/format.ts'
+import { DEFAULT_LEVEL, type Formats, incompatibilityOf } from './compatibility.ts'
+import type { SeedChange, SeedReport } from './report.ts'
 import type { Seed, SeedSchema } from './seed.ts'
 
 interface Registered {
@@ -12,50 +15,177 @@ interface Registered {
   readonly version: number
 }
 
-/** Registers missing schemas, and returns the ID of each. Rejects with StartFailure. */
+interface StoredVersion extends Registered {
+  readonly schemaType?: SchemaType
+  readonly schema: string
+  readonly references?: readonly { name: string; subject: string; version: number }[]
+}
+
+export interface Registration extends SeedReport {
+  /** In a dry run, a new schema has the ID 0. */
+  readonly ids: ReadonlyMap<SeedSchema, number>
+}
+
+export interface RegistrationOptions {
+  readonly isDryRun?: boolean
+  /** See ApplyOptions. */
+  readonly resetCommand?: string | undefined
+}
+
+/**
+ * Registers the missing schemas. Rejects with StartFailure, before any change if one of them is
+ * incompatible with the registry's versions.
+ */
 export async function registerSchemas(
   registry: RestHandler,
   { schemas, compatibility }: Seed,
-  log: Pick<Logger, 'warn'>,
-): Promise<Map<SeedSchema, number>> {
+  { isDryRun = false, resetCommand }: RegistrationOptions,
+): Promise<Registration> {
+  // Look the schemas up first. After a crash, a write has to wait for the registry's election.
+  const registered = new Map<SeedSchema, Registered>()
+  for (const schema of schemas) {
+    const isResolved = schema.references.every((other) => registered.has(other.schema))
+    const found = isResolved ? await lookUp(registry, schema, registered) : undefined
+    if (found !== undefined) registered.set(schema, found)
+  }
+  const missing = schemas.filter((schema) => !registered.has(schema))
+  const versions = await checkCompatibility(registry, missing, compatibility, resetCommand)
+  const changes: SeedChange[] = []
   for (const [subject, level] of compatibility) {
     const path = ['config', subject]
     const current = await call<{ compatibilityLevel: string }>(registry, 'GET', path)
     if (current?.compatibilityLevel === level) continue
-    await call(registry, 'PUT', path, { compatibility: level })
+    if (!isDryRun) await call(registry, 'PUT', path, { compatibility: level })
+    changes.push({ kind: 'schema', message: `Set the compatibility of ${subject} to ${level}` })
   }
-  const registered = new Map<SeedSchema, Registered>()
-  for (const schema of schemas) {
-    const references = schema.references.map(({ name, schema: other }) => {
-      return { name, subject: other.subject, version: registered.get(other)!.version }
-    })
-    const body = { schemaType: schema.type, schema: schema.text, references }
-    const path = ['subjects', schema.subject]
-    // Look the schema up first. After a crash, a write has to wait for the registry's election.
-    let found = await call<Registered>(registry, 'POST', path, body)
-    if (found === undefined) {
-      await call(registry, 'POST', [...path, 'versions'], body)
-      found = await call<Registered>(registry, 'POST', path, body)
-    }
-    if (found === undefined) {
-      throw new StartFailure(
-        `Cannot seed ${schema.subject}: the subject was deleted while it was being seeded.`,
-      )
-    }
+  for (const schema of missing) {
+    const found = isDryRun
+      ? { id: 0, version: versions.get(schema)! }
+      : await register(registry, schema, registered)
     registered.set(schema, found)
+    const message = `Registered version ${found.version} of ${schema.subject}`
+    changes.push({ kind: 'schema', message })
   }
-  const newest = new Map(Array.from(registered, ([{ subject }, found]) => [subject, found]))
-  for (const [subject, { id, version }] of newest) {
+  const newest = new Map(schemas.map((schema) => [schema.subject, registered.get(schema)!]))
+  const ids = new Map(Array.from(registered, ([schema, { id }]) => [schema, id]))
+  return { ids, changes, differences: await outdatedSubjects(registry, newest) }
+}
+
+async function register(
+  registry: RestHandler,
+  schema: SeedSchema,
+  registered: ReadonlyMap<SeedSchema, Registered>,
+): Promise<Registered> {
+  await call(registry, 'POST', ['subjects', schema.subject, 'versions'], bodyOf(schema, registered))
+  const found = await lookUp(registry, schema, registered)
+  if (found !== undefined) return found
+  throw new StartFailure(
+    `Cannot seed ${schema.subject}: the subject was deleted while it was being seeded.`,
+  )
+}
+
+function lookUp(
+  registry: RestHandler,
+  schema: SeedSchema,
+  registered: ReadonlyMap<SeedSchema, Registered>,
+): Promise<Registered | undefined> {
+  return call(registry, 'POST', ['subjects', schema.subject], bodyOf(schema, registered))
+}
+
+function bodyOf(schema: SeedSchema, registered: ReadonlyMap<SeedSchema, Registered>): object {
+  const references = schema.references.map(({ name, schema: other }) => {
+    return { name, subject: other.subject, version: registered.get(other)!.version }
+  })
+  return { schemaType: schema.type, schema: schema.text, references }
+}
+
+/**
+ * Returns the version that each new schema will get. The registry cannot do this check, because the
+ * seed may also change the level, or add the schemas that a new one refers to.
+ */
+async function checkCompatibility(
+  registry: RestHandler,
+  missing: readonly SeedSchema[],
+  levels: Seed['compatibility'],
+  resetCommand: string | undefined,
+): Promise<Map<SeedSchema, number>> {
+  const versions = new Map<SeedSchema, number>()
+  for (const [subject, added] of Map.groupBy(missing, (schema) => schema.subject)) {
+    const stored = (await call<number[]>(registry, 'GET', ['subjects', subject, 'versions'])) ?? []
+    for (const [i, schema] of added.entries()) versions.set(schema, (stored.at(-1) ?? 0) + i + 1)
+    // The versions of the seed were compared with each other when it was loaded.
+    if (stored.length === 0) continue
+    const formats = await import('../registry/bundled-formats.ts')
+    const level = levels.get(subject) ?? (await levelOf(registry, subject))
+    const earlier: Schema[] = []
+    for (const version of level.endsWith('_TRANSITIVE') ? stored : stored.slice(-1))
+      earlier.push(await storedSchema(registry, formats, subject, version))
+    for (const { parsed } of added) {
+      const problem = incompatibilityOf(formats, parsed, earlier, level)
+      if (problem !== undefined) throw incompatible(subject, level, problem, resetCommand)
+      earlier.push(parsed)
+    }
+  }
+  return versions
+}
+
+function incompatible(subject: string, level: string, problem: string, resetCommand?: string) {
+  const startOver = resetCommand
+    ? `delete all data with '${resetCommand}'`
+    : 'start with an empty data directory'
+  const message =
+    `Cannot seed the subject ${subject}: its new schema is not ${level} compatible with the ` +
+    `registered versions. ${problem} Change the schema or the subject's compatibility in ` +
+    `seed.yaml, or ${startOver}.`
+  return withKind({ name: 'incompatible-schema' }, new StartFailure(message))
+}
+
+async function levelOf(registry: RestHandler, subject: string): Promise<string> {
+  const read = (...path: string[]) => call<{ compatibilityLevel?: string }>(registry, 'GET', path)
+  const own = (await read('config', subject))?.compatibilityLevel
+  return own ?? (await read('config'))?.compatibilityLevel ?? DEFAULT_LEVEL
+}
+
+async function storedSchema(
+  registry: RestHandler,
+  formats: Formats,
+  subject: string,
+  version: number,
+): Promise<Schema> {
+  const references = new Map<string, ResolvedReference>()
+  const read = async (name: string, number: number): Promise<StoredVersion> => {
+    const path = ['subjects', name, 'versions', String(number)]
+    const found = await call<StoredVersion>(registry, 'GET', path)
+    if (found === undefined)
+      throw new StartFailure(`Cannot seed ${subject}: version ${number} of ${name} was deleted.`)
+    for (const other of found.references ?? []) {
+      if (references.has(other.name)) continue
+      const { schema: text } = await read(other.subject, other.version)
+      references.set(other.name, { name: other.name, text })
+    }
+    return found
+  }
+  const { schemaType: type = 'AVRO', schema: text } = await read(subject, version)
+  return formats.parseSchema({ type, text, references: [...references.values()] })
+}
+
+/** Describes the subjects whose latest version is newer than the seed's. */
+async function outdatedSubjects(
+  registry: RestHandler,
+  newest: ReadonlyMap<string, Registered>,
+): Promise<string[]> {
+  const differences: string[] = []
+  for (const [subject, { version }] of newest) {
     const path = ['subjects', subject, 'versions', 'latest']
     // This is only for a warning, so a registry that denies the request must not fail the seed.
     const latest = await call<Registered>(registry, 'GET', path).catch(() => undefined)
-    if (latest === undefined || latest.id === id) continue
-    log.warn(
+    if (latest === undefined || latest.version <= version) continue
+    differences.push(
       `The latest version of ${subject} is ${latest.version}, but the seed's schema is version ` +
-        `${version}. To make it the latest, delete the later versions from the registry.`,
+        `${version}.`,
     )
   }
-  return new Map(Array.from(registered, ([schema, { id }]) => [schema, id]))
+  return differences
 }
 
 /** Resolves with the response, or with undefined for status 404. */
@@ -85,9 +215,5 @@ async function call<Response>(
     failure = { status: Number(error.status), message: error.message }
   }
   if (failure.status === 404) return undefined
-  const advice =
-    failure.status === 409
-      ? " Change the subject's compatibility in seed.yaml, or start with an empty data directory."
-      : ''
-  throw new StartFailure(`Cannot seed the subject ${path[1]}: ${failure.message}${advice}`)
+  throw new StartFailure(`Cannot seed the subject ${path[1]}: ${failure.message}`)
 }

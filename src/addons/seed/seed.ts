@@ -42,8 +42,6 @@ export interface SeedTopic {
   readonly name: string
   /** The seed folder that declares the topic. Undefined for a topic from the command line. */
   readonly folder?: string | undefined
-  /** The registry that a reload of that folder needs, if it is known. */
-  readonly registryUrl?: string | undefined
   readonly partitions: number
   /** The hash that maps keys to partitions. Default: murmur2. */
   readonly partitioner?: Partitioner | undefined
@@ -111,8 +109,10 @@ export interface SeedOffsets {
   readonly position: 'earliest' | 'latest' | ReadonlyMap<number, number>
 }
 
-export function reloadAdvice(target: CommandTarget, topic: SeedTopic): string {
-  const registry = topic.registryUrl === undefined ? [] : ['--schema-registry', topic.registryUrl]
-  const command = printedCommand(target, 'seed', topic.folder ?? 'DIR', '--reload', ...registry)
+/** `registryUrl` is the registry that the seed's schemas need, if it is known. */
+export function reloadAdvice(target: CommandTarget, seed: Seed, registryUrl?: string): string {
+  const folder = seed.topics.find((topic) => topic.folder !== undefined)?.folder ?? 'DIR'
+  const registry = registryUrl && seed.schemas.length > 0 ? ['--schema-registry', registryUrl] : []
+  const command = printedCommand(target, 'seed', folder, '--reload', ...registry)
   return `To replace the seed's topics and their records, run: ${command}`
 }

@@ -9,13 +9,13 @@
 //    that two nodes both send, and the seed's records can be distinguished from all others.
 //
 // Interrupted seeding may be unable to resume if the seed has changed, or if other clients wrote
-// records that were then deleted. The remaining records are then skipped with a warning.
+// records that were then deleted. The remaining records are then skipped.
 import { createHash } from 'node:crypto'
 import type { Logger } from '../../../base/logger.ts'
 import { EARLIEST, LATEST } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { buildBatch, type NewRecord } from '../../../protocol/records/index.ts'
-import { hasCode } from '../../client/errors.ts'
+import { hasCode, KafkaError } from '../../client/errors.ts'
 import type { OffsetRange } from '../../client/readers/range-reader.ts'
 import { finishAll } from '../../client/admin/topic-batches.ts'
 import type { TopicRequests } from '../../client/admin/topic-requests.ts'
@@ -23,7 +23,7 @@ import type { Markers } from './markers.ts'
 import { batchBoundaries, fitsPartitions, splitByPartition } from './partitioning.ts'
 import { disableDefaultRetention } from './retention.ts'
 import { withRetries } from './retry.ts'
-import { reloadAdvice, type SeedRecord, type SeedTopic, type TopicData } from './seed.ts'
+import type { SeedRecord, SeedTopic, TopicData } from './seed.ts'
 import { applyDeferredConfig } from './topics.ts'
 
 export interface WriteOptions {
@@ -37,6 +37,16 @@ export interface WriteOptions {
   readonly markers: Markers | undefined
   /** Called with the number of records in each acknowledged batch. */
   readonly written: (count: number) => void
+  /** Only counts the records that would be written. */
+  readonly isDryRun: boolean
+}
+
+export interface WriteOutcome {
+  readonly count: number
+  /** Whether all records were skipped, because the topic has others or too few partitions. */
+  readonly isKept: boolean
+  /** A clause that says why records are missing, unless the topic simply had others. */
+  readonly problem?: string | undefined
 }
 
 interface Plan {
@@ -50,79 +60,91 @@ interface Plan {
 /** Far above the IDs that a controller allocates, and low enough to stay a safe integer. */
 const MIN_PRODUCER_ID = 2 ** 52
 
-/**
- * Writes the seed's records to a topic, or resumes an interrupted write. Returns false if the
- * records were skipped, because the topic has other records or too few partitions.
- */
+const INTERRUPTED = 'it may be missing seed records, because seeding was interrupted and'
+const SIZE_KEY = 'max.message.bytes'
+
+/** Writes the seed's records to a topic, or resumes an interrupted write. */
 export async function writeTopic(
   requests: TopicRequests,
   topic: SeedTopic,
   data: TopicData,
   options: WriteOptions,
-): Promise<boolean> {
+): Promise<WriteOutcome> {
   const { name } = topic
-  const { markers, log } = options
-  const warn = (text: string): void =>
-    log.warn(`${text}. ${reloadAdvice(requests.client.target, topic)}`)
-  const gaps = `Topic ${name} may be missing seed records, because seeding was interrupted and`
+  const { markers, log, isDryRun } = options
   const { topicId, ends } = await endOffsetsOf(requests, name)
   const isEmpty = ends.every((end) => end === 0)
   const found = await markers?.get(name)
-  if (!isEmpty && found === undefined) return false
+  if (!isEmpty && found === undefined) return { count: 0, isKept: true }
   // Continue with the records that the interrupted run, or another node, has generated.
   if (found?.generatedMs !== undefined) data.generation?.moveTo(found.generatedMs)
-  const parts = fitsPartitions(data.records, ends.length)
-    ? splitByPartition(data.records, ends.length, topic.partitioner)
-    : undefined
-  if (parts === undefined) {
-    warn(`Skipping the records of topic ${name}: it has too few partitions`)
-    return false
-  }
+  if (!fitsPartitions(data.records, ends.length))
+    return { count: 0, isKept: true, problem: "it has too few partitions for the seed's records" }
+  const parts = splitByPartition(data.records, ends.length, topic.partitioner)
   const fingerprint = fingerprintOf(topic, parts, data.maxBatchBytes)
-  const isResumed = found?.fingerprint === fingerprint
+  const finish = async (outcome: WriteOutcome): Promise<WriteOutcome> => {
+    if (isDryRun) return outcome
+    await applyDeferredConfig(requests, topic)
+    await markers?.set(name, undefined)
+    return outcome
+  }
+  if (!isEmpty && found!.fingerprint !== fingerprint)
+    return finish({ count: 0, isKept: true, problem: `${INTERRUPTED} the seed files then changed` })
+  const startMs = isEmpty ? options.nowMs : found!.startMs
+  const producerId = producerIdOf(topicId, fingerprint)
+  const plan = { name, parts, maxBatchBytes: data.maxBatchBytes, producerId, startMs }
+  const starts = isEmpty ? ends : await resumePoints(requests, plan, ends)
   if (isEmpty && options.keepsRecords) await disableDefaultRetention(requests, topic, log)
-  if (isEmpty || isResumed) {
-    const startMs = isEmpty ? options.nowMs : found!.startMs
+  if (!isDryRun)
     await markers?.set(name, { fingerprint, startMs, generatedMs: data.generation?.timeMs })
-    const producerId = producerIdOf(topicId, fingerprint)
-    const plan = { name, parts, maxBatchBytes: data.maxBatchBytes, producerId, startMs }
-    const starts = isEmpty ? ends : await resumePoints(requests, plan, ends)
-    const results = await Promise.all(
-      starts.map((start, partition) =>
-        writePartition(requests, plan, { partition, start }, options),
-      ),
-    )
-    if (results.includes(false)) warn(`${gaps} clients then wrote to the topic`)
-  } else warn(`${gaps} the seed files then changed`)
-  await applyDeferredConfig(requests, topic)
-  await markers?.set(name, undefined)
-  return isEmpty || isResumed
+  let count = 0
+  const written = (more: number): void => {
+    count += more
+    options.written(more)
+  }
+  const results = await Promise.all(
+    starts.map((start, partition) =>
+      writePartition(requests, plan, { partition, start }, { ...options, written }),
+    ),
+  )
+  const problem = results.includes(false) ? `${INTERRUPTED} clients then wrote to it` : undefined
+  return finish({ count, isKept: false, problem })
 }
 
 /**
- * Whether the topic's oldest record was written by a seed with other records. Returns false if that
- * is unknown, for example because retention has deleted the seed's records. `maxBatchBytes` is the
- * topic's current max.message.bytes.
+ * Tells from its producer ID who wrote the oldest record of a topic that has had records. The
+ * origin is unknown if retention or compaction may have removed the seed's records.
  */
-export async function hasOtherSeedRecords(
+export async function originOfRecords(
   requests: TopicRequests,
   topic: SeedTopic,
-  maxBatchBytes: number,
-): Promise<boolean> {
+): Promise<'this seed' | 'another seed' | 'a client' | 'unknown'> {
   const { name, data, partitioner } = topic
   const { topicId, ends } = await endOffsetsOf(requests, name)
-  const partition = ends.findIndex((end) => end > 0)
-  if (partition === -1 || ends.length !== topic.partitions) return false
-  let producerId = -1
+  // Partitions may have been added since, to the topic or to the seed.
+  const layouts = [...new Set([ends.length, topic.partitions])]
+    .filter((count) => data !== undefined && fitsPartitions(data.records, count))
+    .map((count) => splitByPartition(data!.records, count, partitioner))
+  const isSeeded = (index: number) => layouts.every((parts) => parts[index]?.length)
+  const used = [...ends.keys()].filter((index) => ends[index]! > 0)
+  const partition = used.find(isSeeded) ?? used[0]
+  if (partition === undefined) return 'unknown'
+  let oldest: { readonly producerId: number; readonly offset: number } | undefined
   await requests.scan((await rangesOf(requests, name, ends))[partition]!, ([first]) => {
-    producerId = first!.producerId
+    oldest = { producerId: first!.producerId, offset: first!.offset }
     return false
   })
-  if (producerId < MIN_PRODUCER_ID) return false
-  const parts = splitByPartition(data!.records, ends.length, partitioner)
-  return [data!.maxBatchBytes, maxBatchBytes].every(
-    (limit) => producerIdOf(topicId, fingerprintOf(topic, parts, limit)) !== producerId,
-  )
+  if (oldest === undefined) return 'unknown'
+  const { producerId, offset } = oldest
+  if (producerId < MIN_PRODUCER_ID) return offset === 0 ? 'a client' : 'unknown'
+  if (data === undefined) return 'another seed'
+  const isWrittenWith = (limit: number): boolean =>
+    layouts.some(
+      (parts) => producerIdOf(topicId, fingerprintOf(topic, parts, limit)) === producerId,
+    )
+  if (isWrittenWith(data.maxBatchBytes)) return 'this seed'
+  const { configs } = await requests.describeConfigs(name, [SIZE_KEY])
+  return isWrittenWith(Number(configs[0]?.value)) ? 'this seed' : 'another seed'
 }
 
 /** Markers and producer IDs store the fingerprint, so it must not change for an existing seed. */
@@ -141,13 +163,16 @@ function producerIdOf(topicId: string, fingerprint: string): number {
   return MIN_PRODUCER_ID + sha256(`${topicId} ${fingerprint}`).readUIntBE(0, 6)
 }
 
-/** Returns the end offset of each partition. */
+/** Returns the end offset of each partition, once the topic has `minPartitions`. */
 export function endOffsetsOf(
   requests: TopicRequests,
   topic: string,
+  minPartitions = 1,
 ): Promise<{ readonly topicId: string; readonly ends: number[] }> {
   return withRetries(requests.client, topic, async () => {
-    const { topicId } = await requests.topic(topic)
+    const { topicId, partitions } = await requests.topic(topic)
+    if (partitions.length < minPartitions)
+      throw new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, `${topic}-${minPartitions - 1}`)
     return { topicId, ends: await requests.offsets(topic, LATEST) }
   })
 }
@@ -196,7 +221,7 @@ async function writePartition(
   requests: TopicRequests,
   { name, parts, maxBatchBytes, producerId, startMs }: Plan,
   { partition, start }: { readonly partition: number; readonly start: number },
-  { written }: WriteOptions,
+  { written, isDryRun }: WriteOptions,
 ): Promise<boolean> {
   const records = parts[partition]!
   if (records.length === 0) return true
@@ -213,7 +238,7 @@ async function writePartition(
       .map((each) => withAbsoluteTime(each, startMs))
     const bytes = buildBatch(batch, { producerId, producerEpoch: 0, baseSequence })
     try {
-      await requests.produce({ topic: name, partition }, bytes)
+      if (!isDryRun) await requests.produce({ topic: name, partition }, bytes)
       written(batch.length)
       isComplete = true
     } catch (error) {

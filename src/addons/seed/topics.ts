@@ -7,7 +7,7 @@ import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { forEachTopic } from './each-topic.ts'
-import { NO_TIME_LIMIT, reloadAdvice, type SeedTopic } from './seed.ts'
+import { NO_TIME_LIMIT, type SeedTopic } from './seed.ts'
 
 /**
  * These keys would reject or replace the seed's timestamps, so they are set after its records.
@@ -22,6 +22,8 @@ export interface CreateOptions {
   readonly log: Logger
   /** Whether other brokers may still be starting, so that a topic should wait for its replicas. */
   readonly expectsBrokers?: boolean
+  /** Changes nothing, but returns the same result. */
+  readonly isDryRun?: boolean
 }
 
 /** Returns the names of the topics that were created. Existing topics are not changed. */
@@ -47,15 +49,14 @@ export async function createMissingTopics(
   await forEachTopic(topics, how, async (topic, log) => {
     const count = existing.get(topic.name) ?? 0
     if (count === 0) {
-      if (await createTopic(requests, topic, deadline, log)) created.add(topic.name)
-    } else if (count !== topic.partitions) {
+      const isCreated = options.isDryRun || (await createTopic(requests, topic, deadline, log))
+      if (isCreated) created.add(topic.name)
+    } else if (count !== topic.partitions && topic.folder === undefined) {
       const alter = ['topics', 'alter', topic.name, '--partitions', String(topic.partitions)]
       const advice =
-        topic.folder === undefined
-          ? count > topic.partitions
-            ? 'To remove partitions, delete the topic first'
-            : `To add partitions, run: ${printedCommand(client.target, ...alter)}`
-          : reloadAdvice(client.target, topic)
+        count > topic.partitions
+          ? 'To remove partitions, delete the topic first'
+          : `To add partitions, run: ${printedCommand(client.target, ...alter)}`
       log.warn(
         `Topic ${topic.name} already exists with a partition count of ${count}, so the ` +
           `requested count (${topic.partitions}) is ignored. ${advice}`,

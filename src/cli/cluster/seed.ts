@@ -31,13 +31,7 @@ export async function withSeed(
       const target = { bootstrap, commandConfig: context.commandConfig }
       const cluster = { network: await context.network(), bootstrap, target }
       const common = { cluster, log, stopped, registry, isDurable: true, expectsBrokers: true }
-      const summary = await seedCluster(context, seed, {
-        ...common,
-        keepsRecords: true,
-        nowMs: clock.now(),
-      })
-      if (summary !== undefined) log.info(summary)
-      return summary !== undefined
+      return seedCluster(context, seed, { ...common, keepsRecords: true, nowMs: clock.now() })
     },
   }
 }

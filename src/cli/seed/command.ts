@@ -6,6 +6,7 @@ import { applySeed } from '../../addons/seed/apply.ts'
 import { brokerConfigOf } from '../../addons/seed/broker-config.ts'
 import { loadSeed } from '../../addons/seed/load.ts'
 import { checkReload, recreateTopics, waitForTopics } from '../../addons/seed/reload.ts'
+import { changeLines } from '../../addons/seed/report.ts'
 import type { Seed } from '../../addons/seed/seed.ts'
 import type { Client } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
@@ -19,7 +20,6 @@ import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { Lines } from '../shared/lines.ts'
 import { isSchemaError } from '../../addons/registry/serde/schema-errors.ts'
-import { summaryOf } from '../shared/servers/seeding.ts'
 import { table } from '../shared/table.ts'
 import { checkRetention, type ExistingTopic, existingTopics } from './plan.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
@@ -27,11 +27,15 @@ import { exitForSignal } from '../shared/signal-exit.ts'
 export const seedDeclaration = {
   name: 'seed',
   summary:
-    'Load a seed folder into a running cluster. Topics that already have records stay as they ' +
-    'are, unless --reload is given',
+    'Apply a seed folder to a running cluster: add what is missing, and report each change. ' +
+    'Topics that have had records stay as they are, unless --reload is given',
   operands: ['DIR'],
   options: {
     ...CONNECTION_OPTIONS,
+    'dry-run': {
+      type: 'boolean',
+      doc: 'Print the changes without making them. Exit with code 1 if a schema is incompatible',
+    },
     reload: {
       type: 'boolean',
       doc: "Delete the seed's topics with their records and group offsets, and load them again",
@@ -51,6 +55,8 @@ type Options = Arguments<typeof seedDeclaration>['options']
 
 export async function runSeed(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(seedDeclaration, words)
+  if (options['dry-run'] && options.reload)
+    throw usageFailure('--dry-run and --reload cannot be used together.')
   const connected = withCommandConfig(context, options['command-config'])
   const use = (client: Client) => seedWith(context, client, operands[0]!, options)
   const settings = { clientId: 'samsa-seed' }
@@ -69,7 +75,7 @@ async function seedWith(
   }
   const log: Logger = { ...silentLogger, info: print, warn: (text) => print(`samsa: ${text}`) }
   const broker = await brokerConfigOf(client, null)
-  const loaded = await loadSeed({
+  const seed = await loadSeed({
     fs,
     directory,
     nowMs: clock.now(),
@@ -77,8 +83,7 @@ async function seedWith(
     warn: (message) => log.warn(message),
     progress: print,
   })
-  const registryUrl = await registryUrlFor(context, loaded, options)
-  const seed = { ...loaded, topics: loaded.topics.map((topic) => ({ ...topic, registryUrl })) }
+  const registryUrl = await registryUrlFor(context, seed, options)
   const registry = await registryFor(context, client, seed, registryUrl)
   const existing = await existingTopics(client, seed)
   const [deleted, kept] = options.reload ? [existing, []] : [[], existing]
@@ -99,6 +104,8 @@ async function seedWith(
     random,
     nowMs: clock.now(),
     registry,
+    registryUrl,
+    isDryRun: options['dry-run'],
     isDurable: true,
     keepsRecords: true,
     beforeTopics: async () => {
@@ -117,11 +124,11 @@ async function seedWith(
   })
   const result = { ...applied, createdTopics: applied.createdTopics + deleted.length }
   const deletedTopics = deleted.map(({ topic }) => topic.name)
-  const isKept = result.keptTopics.length > 0
-  const summary =
-    summaryOf(result) + (isKept && !options.reload ? '\nTo replace them, pass --reload.' : '')
-  context.out(`${options.json ? JSON.stringify({ ...result, deletedTopics }) : summary}\n`)
-  if (!options.reload || !isKept) return 0
+  const lines = changeLines(result)
+  const report = lines.length === 0 ? 'The seed adds nothing.' : lines.join('\n')
+  context.out(`${options.json ? JSON.stringify({ ...result, deletedTopics }) : report}\n`)
+  if (options['dry-run']) print('This was a dry run, so nothing was changed.')
+  if (!options.reload || result.keptTopics.length === 0) return 0
   throw new StartFailure(
     `A client wrote to ${result.keptTopics.join(', ')} before the seed's records, so those were ` +
       'skipped. Stop the producers, and run the command again.',

@@ -46,7 +46,7 @@ export async function existingTopics(client: Client, seed: Seed): Promise<Existi
 
 /**
  * Rejects with StartFailure if retention would at once delete a partition's records. `kept` has
- * the topics that keep their configuration.
+ * the topics that are not recreated.
  */
 export async function checkRetention(
   client: Client,
@@ -60,14 +60,16 @@ export async function checkRetention(
   const check = async (topic: SeedTopic): Promise<void> => {
     const existing = keptByTopic.get(topic)
     if (topic.data === undefined || existing?.isUnused === false) return
-    const { config, isChosen } =
+    const { config: current, isChosen } =
       existing === undefined ? declaredRetention(topic) : await currentRetention(requests, topic)
+    // An unused topic gets the seed's settings and partitions.
+    const config = new Map([...current, ...topic.config])
     // Seeding turns off a retention time that is only the broker's default.
     if (!isChosen) return
     const policy = config.get('cleanup.policy') ?? broker.get('log.cleanup.policy') ?? 'delete'
     const retentionMs = Number(config.get('retention.ms') ?? defaultRetentionMs(broker))
     if (!policy.includes('delete') || retentionMs < 0) return
-    const partitions = existing?.partitions ?? topic.partitions
+    const partitions = Math.max(existing?.partitions ?? 0, topic.partitions)
     rejectExpiredRecords({ ...topic, partitions }, retentionMs, nowMs)
   }
   for (const batch of topicBatches(seed.topics, (topic) => topic)) await finishAll(batch.map(check))

@@ -169,9 +169,8 @@ export class Seeding {
     if (this.#isDurable && agesByArrival && retentionSettings(this.seed).length > 0) {
       markAsSeeded(context.fs, config)
     }
-    const registryUrl = this.seed.schemas.length > 0 ? registry?.url : undefined
-    const seed = { ...this.seed, topics: this.seed.topics.map((of) => ({ ...of, registryUrl })) }
-    const summary = await seedCluster(context, seed, {
+    const isComplete = await seedCluster(context, this.seed, {
+      registryUrl: registry?.url,
       cluster: { network, bootstrap: [here], prefersBootstrap: true, target },
       log,
       registry: registry?.serve,
@@ -184,10 +183,8 @@ export class Seeding {
       nowMs: context.clock.now(),
       stopped: context.stopSignal(),
     })
-    if (summary === undefined) return false
-    log.info(summary)
-    this.#release()
-    return true
+    if (isComplete) this.#release()
+    return isComplete
   }
 
   /** Closes the connections that are still held back, because seeding did not finish. */

@@ -1,7 +1,7 @@
 // Seeding is interrupted at every request, and then repeated as after a restart.
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
-import { silentLogger } from '../../../base/logger.ts'
+import { changeLines } from '../../../src/addons/seed/report.ts'
 import { commitOffsets, committedOffsets, produce } from '../../../src/client/index.ts'
 import { committedOffsetsAndMetadata } from '../../../src/client/admin/group-offsets.ts'
 import { describeTopicConfigs } from '../../../src/client/admin/configs.ts'
@@ -109,7 +109,7 @@ test('warns if deleted records hide how far the seeding got', async () => {
   await deleteAll(target)
   await target.apply(await seedOf())
   expect(await valuesOf(target)).toEqual(VALUES.slice(8))
-  expect(target.warnings).toEqual([expect.stringContaining('Topic t may be missing seed records')])
+  expect(target.warnings).toEqual([expect.stringContaining('it may be missing seed records')])
 })
 
 test('warns, and writes nothing, if the seed changed after the kill', async () => {
@@ -121,7 +121,7 @@ test('warns, and writes nothing, if the seed changed after the kill', async () =
   expect(await valuesOf(target)).toEqual(['v0', 'v1', 'v6', 'v7'])
   expect(target.warnings).toEqual([
     expect.stringContaining('the seed files then changed'),
-    ...Array(2).fill(expect.stringContaining('differs from the seed')),
+    expect.stringContaining('its record files or their options have changed'),
   ])
 })
 
@@ -131,7 +131,7 @@ test('leaves seeded topics and offsets alone, and creates the topics added later
   await deleteAll(target)
   await commitOffsets(target.client, 'g', new Map([['t', new Map([[0, 1]])]]))
   const grown = await seedOf(['new', ...VALUES], '  u: { partitions: 2, records: t.jsonl }')
-  expect(await target.apply(grown)).toEqual({
+  expect(await target.apply(grown)).toMatchObject({
     createdTopics: 1,
     writtenRecords: 13,
     keptTopics: ['t'],
@@ -158,16 +158,16 @@ test('still resumes a topic after a start with a seed that lacks it', async () =
   expect((await listGroups(target.client)).map(({ groupId }) => groupId)).toEqual(['g'])
 })
 
-test("commits 'latest' after the last record if the topic has fewer partitions", async () => {
+test("commits 'latest' after the last record if the topic has more partitions", async () => {
   const target = await startTarget()
-  await createTopics(target.client, [{ name: 't', numPartitions: 1, configs: [] }])
+  await createTopics(target.client, [{ name: 't', numPartitions: 3, configs: [] }])
   const seed = await load({
     'seed.yaml':
-      'topics: { t: { partitions: 3, records: t.csv } }\ngroups: { g: { offsets: { t: latest } } }',
+      'topics: { t: { partitions: 1, records: t.csv } }\ngroups: { g: { offsets: { t: latest } } }',
     't.csv': 'value\na\nb\nc',
   })
   await target.apply(seed)
-  expect((await committedOffsets(target.client, 'g')).get('t').get(0)).toBe(3)
+  expect((await committedOffsets(target.client, 'g')).get('t').get(0)).toBe(1)
 })
 
 test.each([
@@ -209,18 +209,16 @@ groups:
   expect(await metadataOf('job')).toBe('')
 })
 
-test('the log escapes a line break in the name of a created user or ACL', async () => {
+test('the report escapes a line break in the name of a created user or ACL', async () => {
   const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
   const { apply } = await startTarget({
     config: { 'authorizer.class.name': authorizer, 'allow.everyone.if.no.acl.found': 'true' },
   })
-  const info = vi.fn()
   const seed = await load({
     'seed.yaml': String.raw`
 users: { "a\nb": secret }
 acls: [{ principal: "User:a\nb", operations: [read], topic: t }]`,
   })
-  await apply(seed, { log: { ...silentLogger, info } })
   const escaped = expect.stringContaining(String.raw`a\u000ab`)
-  expect(info.mock.calls).toEqual([[escaped], [escaped]])
+  expect(changeLines(await apply(seed))).toEqual([escaped, escaped])
 })

@@ -20,8 +20,7 @@ test('records outlive the default retention, and a later start names those that 
   await apply(seed, { keepsRecords: true })
   expect(warnings).toEqual([
     expect.stringMatching(
-      /^Topic own .*deleted its oldest records.*samsa seed \/seed --reload --bootstrap-server \S+$/,
+      /^Topic own .*oldest records.\n +Topic short .*oldest records.\n.*seed \/seed --reload --bootstrap-server \S+$/,
     ),
-    expect.stringMatching(/^Topic short .*deleted its oldest records/),
   ])
 })

@@ -52,7 +52,7 @@ test('replaces records and settings only with --reload, after validation and con
   const { run, values, addFile } = await start({ 'seed.yaml': manifest('old') })
   expect(await run('seed /s')).toEqual({
     code: 0,
-    out: 'Created 1 topic and wrote 1 record\n',
+    out: 'Created topic t with 1 partition\nWrote 1 record to topic t\nSet the offsets of group g for topic t\n',
     error: '',
   })
   await run('produce other', 'untouched')
@@ -68,7 +68,7 @@ test('replaces records and settings only with --reload, after validation and con
   }
   expect(await values('t')).toEqual(['old'])
   const { out } = await run('seed /s --reload --json', 'y\n', { isInteractive: true })
-  expect(JSON.parse(out)).toEqual({
+  expect(JSON.parse(out)).toMatchObject({
     createdTopics: 1,
     writtenRecords: 1,
     keptTopics: [],
@@ -160,8 +160,16 @@ test('explains what to pass instead of a file, and how to replace records', asyn
     '/s/seed.yaml is a file. Pass its folder',
   )
   expect((await run('seed /s/data')).error).toContain('topics:\n      orders:\n        records:')
-  await run('seed /s')
-  expect((await run('seed /s')).out).toMatch(/earlier records\nTo replace them, pass --reload/)
+  await run('produce t', 'k')
+  expect((await run('seed /s')).error).toMatch(/had other records.*samsa seed \/s --reload/)
+})
+
+test('--dry-run prints the report of the next run, and changes nothing', async () => {
+  const { run } = await start({ 'seed.yaml': manifest('a') })
+  const planned = await run('seed /s --dry-run')
+  expect(planned.error).toBe('This was a dry run, so nothing was changed.\n')
+  expect(await run('seed /s')).toEqual({ code: 0, out: planned.out, error: '' })
+  expect((await run('seed /s')).out).toBe('The seed adds nothing.\n')
 })
 
 test('writes the records with a warning if it may not change the retention', async () => {
@@ -237,11 +245,11 @@ test('names each user, credential and ACL that it creates', async () => {
     'seed.yaml':
       'users: {carol: {password: old}}\nacls: [{principal: "User:carol", topic: t, operations: [READ]}]',
   })
-  expect((await run('seed /s')).error).toMatch(/users: carol\n.*ALLOW User:carol .* READ TOPIC t /)
-  expect((await run('seed /s')).error).toBe('')
+  expect((await run('seed /s')).out).toMatch(/user carol\n.*ALLOW User:carol .* READ TOPIC t /)
+  expect((await run('seed /s')).out).toBe('The seed adds nothing.\n')
   const deletions = [{ name: 'carol', mechanism: 1 }]
   await client.send(AlterUserScramCredentials, { deletions, upsertions: [] })
-  expect((await run('seed /s')).error).toBe('')
+  expect((await run('seed /s')).out).toBe('The seed adds nothing.\n')
   const { results } = await client.send(DescribeUserScramCredentials, { users: null })
   expect(results).toMatchObject([{ user: 'carol', credentialInfos: [{ mechanism: 2 }] }])
 })

@@ -1,8 +1,8 @@
 // The seeding that `samsa start` and `samsa cluster start` share.
 import type { Logger } from '../../../../base/logger.ts'
-import { plural } from '../../../../base/number-text.ts'
-import { type ApplyOptions, applySeed, type SeedResult } from '../../../addons/seed/apply.ts'
+import { type ApplyOptions, applySeed } from '../../../addons/seed/apply.ts'
 import { waitForTopics } from '../../../addons/seed/reload.ts'
+import { changeLines } from '../../../addons/seed/report.ts'
 import type { Seed } from '../../../addons/seed/seed.ts'
 import { Client, type ClientOptions } from '../../../client/client.ts'
 import type { RestHandler } from '../../../net/rest/exchange.ts'
@@ -10,7 +10,10 @@ import type { CommandContext } from '../context.ts'
 import { toStartFailure } from '../connection.ts'
 import { withProgramName } from '../hints.ts'
 
-export interface SeedTarget extends Pick<ApplyOptions, 'beforeTopics'> {
+export interface SeedTarget extends Pick<
+  ApplyOptions,
+  'beforeTopics' | 'resetCommand' | 'registryUrl'
+> {
   readonly cluster: Pick<ClientOptions, 'network' | 'bootstrap' | 'prefersBootstrap' | 'target'>
   readonly log: Logger
   /** Without a registry, a temporary one writes the seed's schemas to the `_schemas` topic. */
@@ -23,12 +26,12 @@ export interface SeedTarget extends Pick<ApplyOptions, 'beforeTopics'> {
   readonly stopped: Promise<unknown>
 }
 
-/** Resolves with a one-line summary, or with undefined if stopped. Rejects with StartFailure. */
+/** Logs each change. Resolves with false if it is stopped first. Rejects with StartFailure. */
 export async function seedCluster(
   context: CommandContext,
   seed: Seed,
   { cluster, registry, stopped, ...options }: SeedTarget,
-): Promise<string | undefined> {
+): Promise<boolean> {
   const { clock, random } = context
   const client = new Client({ ...cluster, clock, clientId: 'samsa-seed' })
   const needsRegistry = registry === undefined && seed.schemas.length > 0
@@ -49,7 +52,9 @@ export async function seedCluster(
       syncMetadata,
     })
     const result = await Promise.race([applying, stopped.then(() => undefined)])
-    return result && summaryOf(result)
+    if (result === undefined) return false
+    for (const line of changeLines(result)) log.info(line)
+    return true
   } catch (error) {
     throw toStartFailure(error, cluster.bootstrap)
   } finally {
@@ -79,10 +84,4 @@ async function temporaryRegistry(
     identity: { scheme: 'http', host: 'localhost', port: 0, isEligible: true },
     tls: () => ({ checksHost: true, trusted: undefined }),
   }).registry
-}
-
-export function summaryOf({ createdTopics, writtenRecords, keptTopics }: SeedResult): string {
-  const done = `Created ${plural(createdTopics, 'topic')} and wrote ${plural(writtenRecords, 'record')}`
-  if (keptTopics.length === 0) return done
-  return `${done}, skipping ${plural(keptTopics.length, 'topic')} with earlier records`
 }
