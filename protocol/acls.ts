@@ -33,18 +33,7 @@ export const OPERATIONS = [
 export const PERMISSIONS = ['UNKNOWN', 'ANY', 'DENY', 'ALLOW'] as const
 
 /** The code of ANY in each of the four enums. */
-const ANY = 1
-
-/** A filter for DescribeAcls that matches every ACL. */
-export const ANY_ACL_FILTER = {
-  resourceTypeFilter: ANY,
-  resourceNameFilter: null,
-  patternTypeFilter: ANY,
-  principalFilter: null,
-  hostFilter: null,
-  operation: ANY,
-  permissionType: ANY,
-} as const
+export const ANY = 1
 
 /** The operations that apply to each resource type, apart from ALL. */
 export const OPERATIONS_ON = {

@@ -299,6 +299,24 @@ describe('printed commands', () => {
   })
 })
 
+test('commands, add-ons and the fixture leave admin requests to src/client/admin', () => {
+  const sent = sources
+    .filter((file) => /^src\/(cli|addons|testing|docker-api)\//.test(file.path))
+    .flatMap((file) =>
+      [...file.text.matchAll(/(?:\.send\(\s*|\bapi: )((?:[A-Z][a-z]+)+)\s*[,}]/g)]
+        .filter(() => file.imports.some((target) => target.startsWith('protocol/api/')))
+        .map(([, api]) => `${file.path}: ${api}`),
+    )
+  expect(sent.toSorted()).toEqual([
+    // The mirror replicates like a follower, with leader epochs.
+    'src/addons/mirror/source.ts: ListOffsets',
+    // Registries elect their leader in a group with a protocol of its own.
+    ...['Heartbeat', 'JoinGroup', 'LeaveGroup', 'SyncGroup'].map(
+      (api) => `src/addons/registry/election.ts: ${api}`,
+    ),
+  ])
+})
+
 describe('names', () => {
   test('no declared name ends in Helper, Util, Utils or Impl', () => {
     const words = /(Helper|Utils|Util|Impl)\b/

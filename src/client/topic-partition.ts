@@ -36,3 +36,12 @@ export function numbersByTopic(items: Iterable<TopicPartition>): Map<string, num
     Array.from(byTopic(items), ([topic, group]) => [topic, group.map((one) => one.partition)]),
   )
 }
+
+/** Lists the partitions of these topics one by one. */
+export function eachPartition(
+  topics: Iterable<{ readonly topic: string; readonly partitions: Iterable<number> }>,
+): TopicPartition[] {
+  return [...topics].flatMap(({ topic, partitions }) =>
+    Array.from(partitions, (partition) => ({ topic, partition })),
+  )
+}

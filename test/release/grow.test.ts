@@ -8,6 +8,7 @@ import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { areFullyReplicated, replicationIncreases } from '../../src/cli/cluster/widen.ts'
+import { byTopic } from '../../src/client/topic-partition.ts'
 import { ClusterHarness } from '../support/cluster-harness.ts'
 import { offsetAt } from '../support/requests.ts'
 import { type Contents, copyInto, readFrom } from './contents.ts'
@@ -36,7 +37,13 @@ test.each(['clean', 'killed'])(
     for (const id of [1, 2, 3]) expect(bench.node(id)!.broker!.clusterId).toBe(contents.clusterId)
     const topicsAt = (id: number) =>
       bench.link(id).sendRequest(Metadata, 12, { topics: null }).topics
-    const topics = replicationIncreases(topicsAt(2), VOTERS)
+    const topics = Array.from(
+      byTopic(replicationIncreases(topicsAt(2), VOTERS)),
+      ([name, all]) => ({
+        name,
+        partitions: all.map(({ partition, replicas }) => ({ partitionIndex: partition, replicas })),
+      }),
+    )
     expect(topics.map((topic) => topic.name)).toContain('__consumer_offsets')
     const moved = bench.link(2).send(AlterPartitionReassignments, 1, { topics })
     await bench.until(() => moved.response !== undefined)

@@ -98,6 +98,7 @@ export const LAYERS: Record<string, readonly string[]> = {
     'src/broker/broker.ts',
   ],
   'src/client': ['base', 'protocol', 'src/net'],
+  'src/client/admin/users.ts': ['base', 'protocol', 'src/client', 'src/security/scram.ts'],
   'src/addons/registry': [
     'base',
     'protocol',
@@ -197,6 +198,7 @@ export const LAYERS: Record<string, readonly string[]> = {
     'base/exact-json.ts',
     'base/printable.ts',
     'protocol/acls.ts',
+    'protocol/streams-topics.ts',
     'src/addons/record-files',
     'src/addons/record-search/search-kind.ts',
     'src/addons/ui',

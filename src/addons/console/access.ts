@@ -1,33 +1,26 @@
 // Lists and changes the cluster's ACLs and SCRAM users. Passwords are salted and hashed here, so
 // the plain password is never stored or sent to a broker.
-import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
-import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
-import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
-import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-user-scram-credentials.ts'
-import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../protocol/acls.ts'
+import { createAcls, deleteAcls, describeAcls, namedAcl } from '../../client/admin/acls.ts'
+import { describeCluster } from '../../client/admin/cluster.ts'
 import {
-  ANY_ACL_FILTER,
-  OPERATIONS,
-  PATTERN_TYPES,
-  PERMISSIONS,
-  RESOURCE_TYPES,
-} from '../../../protocol/acls.ts'
+  alterCredentials,
+  type CredentialChange,
+  describeUsers,
+  SCRAM_MECHANISMS,
+} from '../../client/admin/users.ts'
 import { placeholderProblem } from '../../config/placeholder.ts'
-import { MIN_ITERATIONS, saltedPassword, SCRAM_TYPES } from '../../security/scram.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { Acl, AclsInfo, Mechanism, NewPassword, UserInfo } from './contract.ts'
 import { ConsoleError, kafkaFailure } from './errors.ts'
-import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
-
-const SALT_BYTES = 32
-const MECHANISMS = Object.keys(SCRAM_TYPES) as readonly Mechanism[]
 
 /** Names the console's user if broker `to` does not allow that user to describe the cluster. */
 export async function accessNote(session: ClusterSession, to: number): Promise<string | undefined> {
   const client = await session.client()
-  const draft = { includeClusterAuthorizedOperations: true }
-  const response = await client.send(DescribeCluster, draft, { to }).catch(() => undefined)
+  const response = await describeCluster(client, { to, withOperations: true }).catch(
+    () => undefined,
+  )
   if (response?.clusterAuthorizedOperations !== 0) return undefined
   const { commandConfig, consoleCommand } = session.options
   const limit = 'and shows only the topics and groups that ACLs allow for that user.'
@@ -39,32 +32,23 @@ export async function accessNote(session: ClusterSession, to: number): Promise<s
 
 export async function listAcls(session: ClusterSession): Promise<AclsInfo> {
   const client = await session.client()
-  const { errorCode, errorMessage, resources } = await client.send(DescribeAcls, ANY_ACL_FILTER)
+  const { errorCode, errorMessage, acls } = await describeAcls(client)
   if (errorCode === errors.SECURITY_DISABLED) return { acls: null }
   if (errorCode !== errors.NONE)
     throw kafkaFailure('Could not list the ACLs', errorCode, errorMessage)
-  const acls = resources.flatMap(({ resourceType, resourceName, patternType, acls: entries }) =>
-    entries.map(({ principal, host, operation, permissionType }): Acl => ({
-      principal,
-      host,
-      permission: PERMISSIONS[permissionType] ?? 'UNKNOWN',
-      operation: OPERATIONS[operation] ?? 'UNKNOWN',
-      resourceType: RESOURCE_TYPES[resourceType] ?? 'UNKNOWN',
-      resourceName,
-      patternType: PATTERN_TYPES[patternType] ?? 'UNKNOWN',
-    })),
-  )
   const orderOf = (acl: Acl): string =>
     [acl.principal, acl.resourceType, acl.resourceName, acl.operation, acl.host].join('\0')
-  return { acls: acls.toSorted((one, other) => (orderOf(one) < orderOf(other) ? -1 : 1)) }
+  return {
+    acls: acls.map(namedAcl).toSorted((one, other) => (orderOf(one) < orderOf(other) ? -1 : 1)),
+  }
 }
 
-export async function createAcls(
+export async function addAcls(
   session: ClusterSession,
   { acls }: { readonly acls: readonly Acl[] },
 ): Promise<void> {
   const creations = acls.map(codesOf)
-  const { results } = await (await session.client()).send(CreateAcls, { creations })
+  const results = await createAcls(await session.client(), creations)
   const failures = results.filter(({ errorCode }) => errorCode !== errors.NONE)
   const [first] = failures
   if (first === undefined) return
@@ -77,22 +61,11 @@ export async function createAcls(
 
 /** Deletes exactly one ACL. Rejects with status 404 if the ACL does not exist. */
 export async function deleteAcl(session: ClusterSession, acl: Acl): Promise<void> {
-  const { operation, permissionType, ...codes } = codesOf(acl)
-  const filter = {
-    resourceTypeFilter: codes.resourceType,
-    resourceNameFilter: codes.resourceName,
-    patternTypeFilter: codes.resourcePatternType,
-    principalFilter: codes.principal,
-    hostFilter: codes.host,
-    operation,
-    permissionType,
-  }
-  const { filterResults } = await (await session.client()).send(DeleteAcls, { filters: [filter] })
-  const result = filterResults[0]!
-  const failed = [result, ...result.matchingAcls].find(({ errorCode }) => errorCode !== errors.NONE)
-  if (failed !== undefined)
-    throw kafkaFailure('Could not delete the ACL', failed.errorCode, failed.errorMessage)
-  if (result.matchingAcls.length === 0) throw new ConsoleError('The ACL no longer exists.', 404)
+  const filter = codesOf(acl)
+  const { errorCode, errorMessage, acls } = await deleteAcls(await session.client(), [filter])
+  if (errorCode !== errors.NONE)
+    throw kafkaFailure('Could not delete the ACL', errorCode, errorMessage)
+  if (acls.length === 0) throw new ConsoleError('The ACL no longer exists.', 404)
 }
 
 /**
@@ -116,7 +89,7 @@ function codesOf(acl: Acl) {
   return {
     resourceType: code('resourceType', RESOURCE_TYPES),
     resourceName: text('resourceName'),
-    resourcePatternType: code('patternType', PATTERN_TYPES),
+    patternType: code('patternType', PATTERN_TYPES),
     principal: text('principal'),
     host: text('host'),
     operation: code('operation', OPERATIONS),
@@ -125,17 +98,15 @@ function codesOf(acl: Acl) {
 }
 
 export async function listUsers(session: ClusterSession): Promise<UserInfo[]> {
-  const client = await session.client()
-  const response = await client.send(DescribeUserScramCredentials, { users: null })
-  const { errorCode, errorMessage, results } = response
+  const { errorCode, errorMessage, users } = await describeUsers(await session.client())
   if (errorCode !== errors.NONE)
     throw kafkaFailure('Could not list the SCRAM users', errorCode, errorMessage)
-  return results
-    .map(({ user, credentialInfos }) => ({
+  return users
+    .map(({ user, credentials }) => ({
       user,
-      mechanisms: MECHANISMS.filter((name) => {
-        return credentialInfos.some(({ mechanism }) => mechanism === SCRAM_TYPES[name])
-      }),
+      mechanisms: SCRAM_MECHANISMS.filter((name) =>
+        credentials.some((one) => one.mechanism === name),
+      ),
     }))
     .toSorted((one, other) => (one.user < other.user ? -1 : 1))
 }
@@ -146,30 +117,21 @@ export async function listUsers(session: ClusterSession): Promise<UserInfo[]> {
  */
 export async function setPassword(
   session: ClusterSession,
-  { user: name, password, mechanisms }: NewPassword,
+  { user, password, mechanisms }: NewPassword,
 ): Promise<void> {
   if (password === '') throw new ConsoleError('The password must not be empty.', 400)
   const problem = placeholderProblem(password)
   if (problem !== undefined) throw new ConsoleError(problem, 400)
-  if (mechanisms.length === 0 || mechanisms.some((each) => !MECHANISMS.includes(each))) {
-    throw new ConsoleError(`Choose at least one SCRAM mechanism: ${MECHANISMS.join(' or ')}.`, 400)
+  if (mechanisms.length === 0 || mechanisms.some((each) => !SCRAM_MECHANISMS.includes(each))) {
+    throw new ConsoleError(
+      `Choose at least one SCRAM mechanism: ${SCRAM_MECHANISMS.join(' or ')}.`,
+      400,
+    )
   }
-  const before = await mechanismsOf(session, name)
-  // Kafka allows only one change per user in a request, so each mechanism needs its own request.
-  for (const mechanism of mechanisms) {
-    const salt = session.options.random.bytes(SALT_BYTES)
-    const upsertion = {
-      name,
-      mechanism: SCRAM_TYPES[mechanism],
-      iterations: MIN_ITERATIONS,
-      salt,
-      saltedPassword: saltedPassword(mechanism, password, salt, MIN_ITERATIONS),
-    }
-    const draft = { deletions: [], upsertions: [upsertion] }
-    const { results } = await (await session.client()).send(AlterUserScramCredentials, draft)
-    check(`Could not set the ${mechanism} password`, results)
-  }
-  for (const old of before) if (!mechanisms.includes(old)) await remove(session, name, old)
+  const before = await mechanismsOf(session, user)
+  for (const mechanism of mechanisms) await alter(session, { user, mechanism, password })
+  for (const mechanism of before.filter((old) => !mechanisms.includes(old)))
+    await alter(session, { user, mechanism, password: null })
 }
 
 export async function deleteUser(
@@ -178,23 +140,16 @@ export async function deleteUser(
 ): Promise<void> {
   const mechanisms = await mechanismsOf(session, user)
   if (mechanisms.length === 0) throw new ConsoleError(`User ${user} does not exist.`, 404)
-  for (const mechanism of mechanisms) await remove(session, user, mechanism)
+  for (const mechanism of mechanisms) await alter(session, { user, mechanism, password: null })
 }
 
 async function mechanismsOf(session: ClusterSession, name: string): Promise<readonly Mechanism[]> {
   return (await listUsers(session)).find(({ user }) => user === name)?.mechanisms ?? []
 }
 
-async function remove(session: ClusterSession, name: string, mechanism: Mechanism): Promise<void> {
-  const draft = { deletions: [{ name, mechanism: SCRAM_TYPES[mechanism] }], upsertions: [] }
-  const { results } = await (await session.client()).send(AlterUserScramCredentials, draft)
-  check(`Could not delete the ${mechanism} password`, results)
-}
-
-function check(
-  what: string,
-  results: readonly { readonly errorCode: number; readonly errorMessage: string | null }[],
-): void {
-  const failed = results.find(({ errorCode }) => errorCode !== errors.NONE)
-  if (failed !== undefined) throw kafkaFailure(what, failed.errorCode, failed.errorMessage)
+async function alter(session: ClusterSession, change: CredentialChange): Promise<void> {
+  const failed = await alterCredentials(await session.client(), session.options.random, [change])
+  if (failed === undefined) return
+  const what = `Could not ${change.password === null ? 'delete' : 'set'} the ${change.mechanism} password`
+  throw kafkaFailure(what, failed.errorCode, failed.errorMessage)
 }

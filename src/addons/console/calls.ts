@@ -1,7 +1,7 @@
 // Maps each API call to its handler. The request and response types are in contract.ts.
 import {
   accessNote,
-  createAcls,
+  addAcls,
   deleteAcl,
   deleteUser,
   listAcls,
@@ -111,7 +111,7 @@ export const calls: CallTable = {
   topicKeys: keysOfTopics,
   addPartitions,
   acls: listAcls,
-  createAcls,
+  createAcls: addAcls,
   deleteAcl,
   users: listUsers,
   setPassword,

@@ -1,30 +1,23 @@
 // Calculates a group's lag, and counts the partitions whose lag is unknown.
 import { errors } from '../../../protocol/errors.ts'
-import {
-  EARLIEST,
-  type GroupOffsets,
-  LATEST,
-  type TopicMetadata,
-  topicOffsets,
-} from '../../client/index.ts'
+import { logBounds, type LogBounds, retainedLag, totalLag } from '../../client/admin/lag.ts'
+import type { GroupPosition, GroupPositions } from '../../client/admin/positions.ts'
+import type { TopicMetadata } from '../../client/index.ts'
 import { countReadable } from '../../client/admin/readable-records.ts'
 import { MAX_COUNTED_BYTES, MAX_COUNTED_LAG } from '../../telemetry/lag.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { GroupLag, GroupOffset, BlockingTransaction } from './contract.ts'
-import type { GroupPosition, GroupPositions } from './group-positions.ts'
 import { findBlockingTransactions } from './blocking-transactions.ts'
 import { liveMetadata } from './leaders.ts'
 
 /** The metadata and offsets that the leaders report for a set of topics. */
-export interface Logs {
+export interface Logs extends LogBounds {
   readonly topics: readonly TopicMetadata[]
   /**
    * The partition count of each topic. It is 0 for a deleted topic, and absent if the cluster
    * returned another error.
    */
   readonly partitionCounts: ReadonlyMap<string, number>
-  readonly starts: GroupOffsets
-  readonly ends: GroupOffsets
   /** The blocking transactions, keyed by `topic partition`. */
   readonly holds: ReadonlyMap<string, BlockingTransaction>
 }
@@ -32,10 +25,7 @@ export interface Logs {
 export async function logsOf(session: ClusterSession, names: readonly string[]): Promise<Logs> {
   const client = await session.client()
   const topics = names.length === 0 ? [] : (await liveMetadata(client, [...new Set(names)])).topics
-  const [starts, ends] = await Promise.all([
-    topicOffsets(client, topics, EARLIEST),
-    topicOffsets(client, topics, LATEST),
-  ])
+  const { starts, ends } = await logBounds(client, topics)
   const told = topics.filter(({ errorCode }) => {
     return errorCode === errors.NONE || errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
   })
@@ -116,7 +106,8 @@ export function offsetLagsIn(topic: string, places: GroupPositions, logs: Logs):
       const start = logs.starts.get(topic)?.get(partition) ?? null
       const end = logs.ends.get(topic)?.get(partition) ?? null
       const isDeleted = count !== undefined && partition >= count
-      const lag = place === undefined || end === null ? null : lagAt(place, start ?? 0, end)
+      const retained = place && end !== null ? retainedLag(place, start ?? 0, end) : null
+      const lag = retained && Math.max(0, retained)
       const committed = place?.offset ?? null
       const hold = logs.holds.get(`${topic} ${partition}`)
       // A group that is past the last stable offset uses read_uncommitted, so it is not blocked.
@@ -127,15 +118,6 @@ export function offsetLagsIn(topic: string, places: GroupPositions, logs: Logs):
 }
 
 /**
- * Returns the lag of one partition. Records before the log start offset are excluded, because they
- * can no longer be read.
- */
-function lagAt({ offset, lag }: GroupPosition, start: number, end: number): number | null {
-  const readable = Math.max(0, end - Math.max(offset, start))
-  return lag === null ? null : Math.min(readable, lag ?? readable)
-}
-
-/**
  * Sums the known lags of the partitions that still exist, and counts the unknown ones. An empty
  * partition has a lag of 0 even if the group has no offset for it.
  */
@@ -143,10 +125,9 @@ export function totalOf(rows: readonly PartitionLag[]): GroupLag {
   const all = rows
     .filter(({ isDeleted }) => !isDeleted)
     .map(({ lag, start, end }) => lag ?? (end !== null && end === start ? 0 : null))
-  const known = all.filter((lag) => lag !== null)
   return {
-    lag: known.length === 0 ? null : known.reduce((sum, each) => sum + each, 0),
-    unknownLags: all.length - known.length,
+    lag: totalLag(all),
+    unknownLags: all.filter((lag) => lag === null).length,
     ...(rows.some(({ heldBy }) => heldBy !== undefined) ? { isHeld: true } : {}),
   }
 }

@@ -1,35 +1,6 @@
-// Describes the members and assignments of groups of every type. It sends one request per group
-// type and coordinator.
-import {
-  type Client,
-  type DescribedGroup,
-  type DescribedMember,
-  describeGroups as describeAt,
-  type GroupType,
-  type TopicPartitions,
-} from '../../client/index.ts'
+// Converts the members of a described group to the rows that the page shows.
+import type { DescribedGroup, DescribedMember, TopicPartitions } from '../../client/index.ts'
 import type { GroupMemberInfo } from './contract.ts'
-
-export interface CoordinatedGroup {
-  readonly group: string
-  readonly type: GroupType
-  readonly node: number
-}
-
-export async function describeGroups(
-  client: Client,
-  groups: readonly CoordinatedGroup[],
-): Promise<Map<string, DescribedGroup>> {
-  const batches = Map.groupBy(groups, (each) => `${each.type} ${each.node}`)
-  const found = await Promise.all(
-    Array.from(batches.values(), (batch) => {
-      const { type, node } = batch[0]!
-      const names = batch.map(({ group }) => group)
-      return describeAt(client, type, names, node)
-    }),
-  )
-  return new Map(found.flat().map((group) => [group.groupId, group]))
-}
 
 export function toMemberInfo(member: DescribedMember, group: DescribedGroup): GroupMemberInfo {
   const { assigned, target, epoch } = member

@@ -1,5 +1,7 @@
 // Lists and describes groups of all types: their members, assignments and lag.
+import { describeEachGroup } from '../../client/admin/describe-groups.ts'
 import { listGroups } from '../../client/admin/groups.ts'
+import { fetchPositions, type GroupPositions } from '../../client/admin/positions.ts'
 import { listTransactions } from '../../client/admin/transactions.ts'
 import { type Client, type DescribedMember, groupTypeOf } from '../../client/index.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
@@ -13,8 +15,7 @@ import type {
   GroupOfTopic,
 } from './contract.ts'
 import { lagsIn, logsOf, totalOf } from './group-lag.ts'
-import { describeGroups, toMemberInfo } from './group-members.ts'
-import { type GroupPositions, fetchPositions } from './group-positions.ts'
+import { toMemberInfo } from './group-members.ts'
 import { coordinatorsDown, partitionsByLeader } from './leaders.ts'
 import { ConsoleError } from './errors.ts'
 
@@ -90,7 +91,7 @@ export async function getGroupStats(
   const groups = (await listedGroups(client)).filter(({ group }) => wanted.has(group))
   const [places, described] = await Promise.all([
     fetchPositions(client, groups),
-    describeGroups(client, groups),
+    describeEachGroup(client, groups),
   ])
   const found = groups.map(({ group }) => {
     const own: GroupPositions = places.get(group) ?? new Map()
@@ -124,7 +125,7 @@ export async function describeGroup(
   const listing = await requireGroup(client, name)
   const [found, described] = await Promise.all([
     fetchPositions(client, [listing]),
-    describeGroups(client, [listing]),
+    describeEachGroup(client, [listing]),
   ])
   const about = described.get(name)
   const members = about?.members.map((member) => toMemberInfo(member, about)) ?? []

@@ -1,4 +1,6 @@
 // Follows the lag of all groups from one sample to the next, and detects stalled groups.
+import { describeEachGroup } from '../../client/admin/describe-groups.ts'
+import { fetchPositions, type GroupPositions } from '../../client/admin/positions.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { GroupLag, LaggingGroup, Problem } from './contract.ts'
 import {
@@ -10,8 +12,6 @@ import {
   type PartitionLag,
   totalOf,
 } from './group-lag.ts'
-import { describeGroups } from './group-members.ts'
-import { fetchPositions, type GroupPositions } from './group-positions.ts'
 import { type ListedGroup, listedGroups, topicsOf } from './groups.ts'
 import { coordinatorsDown } from './leaders.ts'
 import type { DescribedGroup } from '../../client/index.ts'
@@ -74,7 +74,7 @@ export class LagMonitor {
     const isPartial = failed.size > 0 || (await coordinatorsDown(client, 'groups')) > 0
     const found = await fetchPositions(client, groupListings)
     const stable = groupListings.filter(({ state }) => state === 'Stable')
-    const described = await describeGroups(client, stable)
+    const described = await describeEachGroup(client, stable)
     const topicsRead = ({ group }: ListedGroup): string[] =>
       topicsOf(found.get(group) ?? new Map(), described.get(group)?.members)
     const logs = await logsOf(this.#session, groupListings.flatMap(topicsRead))

@@ -1,25 +1,19 @@
 // Describes the cluster's nodes: their leader and replica counts, their size, and the state of the
 // controller quorum.
 import { maxOf } from '../../../base/arrays.ts'
-import { Metadata } from '../../../protocol/api/03-metadata.ts'
-import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
-import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
-import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
-import { METADATA_LOG } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import { describeCluster, peekMetadata } from '../../client/admin/cluster.ts'
+import { replicasOn } from '../../client/admin/log-dirs.ts'
+import { describeQuorum } from '../../client/admin/quorum.ts'
 import type { Client } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { NodeInfo, NodesInfo, QuorumInfo } from './contract.ts'
 import { liveMetadata } from './leaders.ts'
 
-/** The first version of DescribeCluster that can list fenced brokers. */
-const FIRST_WITH_FENCED_BROKERS = 2
-
 export async function describeNodes(session: ClusterSession): Promise<NodesInfo> {
   const client = await session.client()
   const [{ brokers }, { topics }, quorum, reports = []] = await Promise.all([
-    describeBrokers(client),
+    describeCluster(client, { withFenced: 'if supported' }),
     liveMetadata(client, null),
     quorumOf(client),
     session.reports({ about: 'programs' }),
@@ -44,21 +38,9 @@ export async function describeNodes(session: ClusterSession): Promise<NodesInfo>
   return { nodes, quorum: quorum === 'lost' ? null : quorum }
 }
 
-/** Includes fenced brokers if the cluster can list them, which needs Apache Kafka 4.0. */
-async function describeBrokers(client: Client): Promise<ResponseOf<typeof DescribeCluster>> {
-  const link = await client.link()
-  const includeFencedBrokers = (link.version(DescribeCluster) ?? 0) >= FIRST_WITH_FENCED_BROKERS
-  return client.send(DescribeCluster, {
-    includeClusterAuthorizedOperations: false,
-    includeFencedBrokers,
-  })
-}
-
 async function bytesOn(client: Client, to: number): Promise<number | null> {
   try {
-    const { results } = await client.send(DescribeLogDirs, { topics: null }, { to })
-    const partitions = results.flatMap(({ topics }) => topics.flatMap((each) => each.partitions))
-    return partitions.reduce((sum, { partitionSize }) => sum + partitionSize, 0)
+    return (await replicasOn(client, to)).reduce((sum, { size }) => sum + size, 0)
   } catch {
     // The node is down or rejected the request.
     return null
@@ -97,18 +79,21 @@ export function quorumOf(client: Client): Promise<Quorum> {
 
 async function requestQuorum(client: Client): Promise<Quorum | 'denied'> {
   // A broker that hangs must not be mistaken for a lost quorum.
-  await client.send(Metadata, { topics: [] }, QUORUM_TIMEOUT)
-  const response = await client
-    .send(DescribeQuorum, METADATA_LOG, QUORUM_TIMEOUT)
-    .catch(({ code }: { code?: string }) =>
-      code === 'REQUEST_TIMED_OUT' ? ('lost' as const) : null,
-    )
+  await peekMetadata(client, [], QUORUM_TIMEOUT)
+  const response = await describeQuorum(client, QUORUM_TIMEOUT).catch(
+    ({ code }: { code?: string }) => (code === 'REQUEST_TIMED_OUT' ? ('lost' as const) : null),
+  )
   if (response === 'lost') return response
   if (response?.errorCode === errors.CLUSTER_AUTHORIZATION_FAILED) return 'denied'
-  const found = response?.topics[0]?.partitions[0]
-  if (NO_CONTROLLER.has((found ?? response)?.errorCode)) return 'lost'
-  if (found === undefined || found.errorCode !== errors.NONE) return null
-  const { leaderId: leader, leaderEpoch: epoch, highWatermark, currentVoters, observers } = found
+  if (NO_CONTROLLER.has(response?.errorCode)) return 'lost'
+  if (response?.errorCode !== errors.NONE) return null
+  const {
+    leaderId: leader,
+    leaderEpoch: epoch,
+    highWatermark,
+    currentVoters,
+    observers,
+  } = response.state!
   const all = [...currentVoters, ...observers]
   const end = maxOf(all.map(({ logEndOffset }) => logEndOffset))
   const replicas = all.map((replica) => ({

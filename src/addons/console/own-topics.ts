@@ -1,5 +1,6 @@
 // The topics in which a broker, an add-on or a streams application stores its state, and what is
 // lost with their records. The broker marks only Kafka's own three as internal.
+import { isChangelogTopic, isRepartitionTopic } from '../../../protocol/streams-topics.ts'
 
 const LOSSES: ReadonlyMap<string, string> = new Map([
   ['__consumer_offsets', 'the committed offsets of all consumer groups'],
@@ -12,9 +13,9 @@ const LOSSES: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Only their names suggest that these topics belong to an application, so they are not hidden. */
-const STREAMS_LOSSES: readonly (readonly [name: RegExp, loss: string])[] = [
-  [/-changelog$/, 'the contents of a state store, such as its counts and tables'],
-  [/-(repartition|subscription-.+-topic)$/i, 'records that the application has not processed yet'],
+const STREAMS_LOSSES: readonly (readonly [matches: (topic: string) => boolean, loss: string])[] = [
+  [isChangelogTopic, 'the contents of a state store, such as its counts and tables'],
+  [isRepartitionTopic, 'records that the application has not processed yet'],
 ]
 
 /** Returns whether the console lists a topic as internal, and omits it from searches and totals. */
@@ -29,6 +30,6 @@ export function isInternalTopic(topic: {
 export function lossWarning(topic: string): string | undefined {
   const own = LOSSES.get(topic)
   if (own !== undefined) return `${topic} is an internal topic. You will lose ${own}.`
-  const loss = STREAMS_LOSSES.find(([name]) => name.test(topic))?.[1]
+  const loss = STREAMS_LOSSES.find(([matches]) => matches(topic))?.[1]
   return loss && `If a streams application owns ${topic}, you will lose ${loss}.`
 }

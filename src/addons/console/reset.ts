@@ -3,6 +3,7 @@
 // matches the preview.
 import { errors } from '../../../protocol/errors.ts'
 import { deleteGroup } from '../../client/admin/groups.ts'
+import { fetchPositions } from '../../client/admin/positions.ts'
 import {
   commitOffsets,
   describeForReset,
@@ -12,7 +13,6 @@ import {
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { OffsetChange, CommitResetRequest, ResetPlan, ResetRequest } from './contract.ts'
-import { fetchPositions } from './group-positions.ts'
 import { requireGroup, type ListedGroup } from './groups.ts'
 import { partitionsOf, readablePartitions, noLeaderError } from './leaders.ts'
 import { mapOf } from './records.ts'
@@ -37,7 +37,7 @@ export async function planReset(
   })
   const changes = found.map(({ partition, offset: after, isClamped, start, end }): OffsetChange => {
     const change = { partition, before: committed.get(partition) ?? null, after, end }
-    const position = { start: change.before!, lag: places.get(partition)?.lag ?? null }
+    const position = { offset: change.before!, lag: places.get(partition)?.lag ?? null }
     const note = target.to === 'shift' && shiftWarning(position, end, target.by)
     if (note) return { ...change, note }
     if (isClamped)

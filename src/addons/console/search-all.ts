@@ -1,5 +1,6 @@
 // Searches all topics except the internal ones, and keeps the newest matches among them.
-import { type Client, EARLIEST, LATEST, topicOffsets } from '../../client/index.ts'
+import { logBounds } from '../../client/admin/lag.ts'
+import type { Client } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { SearchAllLine, SearchAllRequest, TopicRow } from './contract.ts'
 import { matcherFor } from './matcher.ts'
@@ -46,10 +47,7 @@ export async function* searchAll(
 /** Creates a job for each topic that has records, with the offsets that it has now. */
 async function planSearch(client: Client, { decoders, ...criteria }: SearchAllRequest) {
   const topics = (await liveMetadata(client, null)).topics.filter((one) => !isInternalTopic(one))
-  const [starts, ends] = await Promise.all([
-    topicOffsets(client, topics, EARLIEST),
-    topicOffsets(client, topics, LATEST),
-  ])
+  const { starts, ends } = await logBounds(client, topics)
   const decodersOf = new Map(decoders)
   const jobs: SearchJob[] = []
   const failures: { topic: string; reason: string }[] = []

@@ -3,13 +3,8 @@ import { formatCount, plural } from '../../../base/number-text.ts'
 import { CONFIG_SOURCE, RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { type DescribedConfigs, describeConfigs } from '../../client/admin/configs.ts'
-import {
-  type Client,
-  EARLIEST,
-  LATEST,
-  type TopicMetadata,
-  topicOffsets,
-} from '../../client/index.ts'
+import { logBounds } from '../../client/admin/lag.ts'
+import { type Client, type TopicMetadata, topicOffsets } from '../../client/index.ts'
 import { topicKeys } from '../../config/keys/topic.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { SettingChange, SettingLoss } from './contract.ts'
@@ -157,9 +152,8 @@ async function lossesIn(
   now: number,
 ): Promise<SettingLoss[]> {
   const topics = affected.map(({ metadata }) => metadata)
-  const [starts, ends, sizes] = await Promise.all([
-    topicOffsets(client, topics, EARLIEST),
-    topicOffsets(client, topics, LATEST),
+  const [{ starts, ends }, sizes] = await Promise.all([
+    logBounds(client, topics),
     sizesOf(client, topics, Math.max),
   ])
   const losses: SettingLoss[] = []

@@ -2,12 +2,18 @@
 // names, so that a list of 10,000 topics appears immediately.
 import { maxOf } from '../../../base/arrays.ts'
 import { Backoff } from '../../../base/retry.ts'
-import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { describeTopicConfigs } from '../../client/admin/configs.ts'
 import { deleteAllRecords } from '../../client/admin/delete-all-records.ts'
-import { createTopics, deleteTopics, increasePartitions } from '../../client/admin/topics.ts'
+import { logBounds } from '../../client/admin/lag.ts'
+import { partitionSizes, replicasOn } from '../../client/admin/log-dirs.ts'
+import {
+  configsOf,
+  createTopics,
+  deleteTopics,
+  increasePartitions,
+} from '../../client/admin/topics.ts'
 import {
   type Client,
   EARLIEST,
@@ -48,9 +54,8 @@ export async function getTopicStats(
 ): Promise<TopicStatsResponse> {
   const client = await session.client()
   const { topics } = await liveMetadata(client, names)
-  const [starts, ends, sizes, policies] = await Promise.all([
-    topicOffsets(client, topics, EARLIEST),
-    topicOffsets(client, topics, LATEST),
+  const [{ starts, ends }, sizes, policies] = await Promise.all([
+    logBounds(client, topics),
     sizesOf(client, topics),
     policiesOf(client, names),
   ])
@@ -85,34 +90,11 @@ export async function sizesOf(
   topics: readonly TopicMetadata[],
   combine = (sum: number, replicaBytes: number): number => sum + replicaBytes,
 ): Promise<Map<string, Map<number, number>>> {
-  const sizes = new Map<string, Map<number, number>>()
   const nodes = new Set(
     topics.flatMap(({ partitions }) => partitions.flatMap(({ replicaNodes }) => replicaNodes)),
   )
-  const requested = topics
-    .filter(({ name }) => name !== null)
-    .map(({ name, partitions }) => {
-      return { topic: name!, partitions: partitions.map(({ partitionIndex }) => partitionIndex) }
-    })
-  await Promise.all(
-    Array.from(nodes, async (to) => {
-      let response
-      try {
-        response = await client.send(DescribeLogDirs, { topics: requested }, { to })
-      } catch {
-        // The node is down, so show the sizes from the other nodes.
-        return
-      }
-      for (const { name, partitions } of response.results.flatMap((each) => each.topics)) {
-        let ofTopic = sizes.get(name)
-        if (ofTopic === undefined) sizes.set(name, (ofTopic = new Map()))
-        for (const { partitionIndex, partitionSize } of partitions) {
-          ofTopic.set(partitionIndex, combine(ofTopic.get(partitionIndex) ?? 0, partitionSize))
-        }
-      }
-    }),
-  )
-  return sizes
+  const found = Array.from(nodes, (to) => replicasOn(client, to, topics).catch(() => []))
+  return partitionSizes((await Promise.all(found)).flat(), combine)
 }
 
 async function policiesOf(client: Client, names: readonly string[]): Promise<Map<string, string>> {
@@ -172,7 +154,7 @@ export async function createTopic(
   { topic: name, partitions, replicas, settings }: NewTopic,
 ): Promise<void> {
   const client = await session.client()
-  const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }))
+  const configs = configsOf(settings)
   const counts = { numPartitions: partitions ?? -1, replicationFactor: replicas ?? -1 }
   const outcomes = await createTopics(client, [{ name, ...counts, configs }])
   const { errorCode, errorMessage } = outcomes[0]!

@@ -2,17 +2,18 @@
 // have committed offsets in a group, the mirror no longer changes that group, except in the first
 // round of a run with `overwrites`.
 import { append } from '../../../base/maps.ts'
-import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import {
   commitOffsetsAndMetadata,
   committedOffsets,
+  deleteGroupOffsets,
   NO_EPOCH,
 } from '../../client/admin/group-offsets.ts'
 import { deleteGroup } from '../../client/admin/groups.ts'
-import { Coordinator, sendToGroupCoordinator } from '../../client/connection/coordinator.ts'
+import { firstFailure } from '../../client/admin/requests.ts'
+import { Coordinator } from '../../client/connection/coordinator.ts'
 import { byTopic, formatTopicPartition } from '../../client/topic-partition.ts'
 import type { MirrorState } from './state.ts'
 import type { Selection } from './selection.ts'
@@ -143,20 +144,14 @@ export class MirroredGroups {
   async #discardOtherOffsets(groupId: string, kept: readonly CommittedOffset[]): Promise<void> {
     const { local, topics: mirrored, warnOnce } = this.#options
     const keptNames = new Set(kept.map(formatTopicPartition))
-    const topics = [...(await committedOffsets(local, groupId))].flatMap(([topic, offsets]) => {
-      const partitions = [...offsets.keys()]
-        .filter((partition) => mirrored.logOf(topic, partition) !== undefined)
-        .filter((partition) => !keptNames.has(formatTopicPartition({ topic, partition })))
-        .map((partitionIndex) => ({ partitionIndex }))
-      return partitions.length === 0 ? [] : { name: topic, partitions }
-    })
-    if (topics.length === 0) return
-    const response = await sendToGroupCoordinator(local, groupId, {
-      send: (to) => local.send(OffsetDelete, { groupId, topics }, { to }),
-      errorOf: ({ errorCode }) => errorCode,
-    })
-    const results = [response, ...response.topics.flatMap(({ partitions }) => partitions)]
-    const failed = results.find(({ errorCode }) => errorCode !== errors.NONE)
+    const others = [...(await committedOffsets(local, groupId))]
+      .flatMap(([topic, offsets]) =>
+        Array.from(offsets.keys(), (partition) => ({ topic, partition })),
+      )
+      .filter(({ topic, partition }) => mirrored.logOf(topic, partition) !== undefined)
+      .filter((one) => !keptNames.has(formatTopicPartition(one)))
+    if (others.length === 0) return
+    const failed = firstFailure(await deleteGroupOffsets(local, groupId, others))
     if (failed === undefined) return
     warnOnce(
       `Cannot discard the local offsets of group ${groupId}: ${errorName(failed.errorCode)}. Stop ` +

@@ -1,4 +1,4 @@
-// The client for the source cluster. All requests to the source are in this file, and all are
+// The client for the source cluster. All requests to the source start in this file, and all are
 // read-only. Metadata never creates a topic, and Fetch opens no session. Committed offsets are
 // requested from the broker that lists the group, because FindCoordinator would create
 // __consumer_offsets.
@@ -7,12 +7,13 @@
 // OffsetFetch requests to the source.
 import type { Uuid } from '../../../base/uuid.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
-import { Metadata } from '../../../protocol/api/03-metadata.ts'
-import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { peekMetadata } from '../../client/admin/cluster.ts'
 import type { Client, ClusterMetadata, TopicMetadata } from '../../client/client.ts'
 import { describeTopicConfigs, type DescribedConfigs } from '../../client/admin/configs.ts'
+import { fetchOffsets } from '../../client/admin/group-offsets.ts'
 import { type ListedGroup, listGroups } from '../../client/admin/groups.ts'
+import { flatPartitions } from '../../client/admin/requests.ts'
 import { type FetchPosition, sendFetch } from '../../client/fetch/fetch-request.ts'
 import { byTopic, formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 
@@ -36,10 +37,6 @@ export interface GroupOffsetsResult {
 
 const MIB = 1024 * 1024
 const FETCH_LIMITS = { maxWaitMs: 500, maxBytes: 8 * MIB, partitionMaxBytes: MIB, committed: false }
-/** The newest version of OffsetFetch that identifies topics by name. */
-const OFFSETS_BY_NAME = 9
-/** The first version of OffsetFetch that takes several groups. */
-const MULTI_GROUP_VERSION = 8
 /**
  * The maximum number of topics per DescribeConfigs request and of groups per OffsetFetch request.
  */
@@ -85,8 +82,7 @@ export class Source {
 
   /** Returns the cluster ID reported by the server at the address of the given broker. */
   async clusterId(to: number | 'any'): Promise<string> {
-    const draft = { topics: [], allowAutoTopicCreation: false }
-    return (await this.#client.send(Metadata, draft, { to })).clusterId ?? ''
+    return (await peekMetadata(this.#client, [], { to })).clusterId ?? ''
   }
 
   async settings(topics: readonly string[]): Promise<Map<string, Described>> {
@@ -151,22 +147,14 @@ export class Source {
     node: number,
     groupIds: readonly string[],
   ): Promise<Map<string, GroupOffsetsResult>> {
-    const link = await this.#client.link(node)
-    const version = Math.min(link.version(OffsetFetch) ?? 0, OFFSETS_BY_NAME)
-    const takesMany = version >= MULTI_GROUP_VERSION
     const found = new Map<string, GroupOffsetsResult>()
-    for (const ids of chunksOf(groupIds, takesMany ? MAX_NAMES_PER_REQUEST : 1)) {
-      const groups = ids.map((groupId) => ({ groupId, topics: null }))
-      const draft = takesMany ? { groups } : groups[0]!
-      const response = await link.call({ api: OffsetFetch, draft, version })
-      for (const group of takesMany ? response.groups : [{ ...response, groupId: ids[0]! }]) {
-        const offsets = group.topics.flatMap(({ name: topic, partitions }) =>
-          partitions
-            .filter((one) => one.errorCode === errors.NONE && one.committedOffset >= 0)
-            .map(({ partitionIndex: partition, committedOffset: offset, metadata }) => {
-              return { topic, partition, offset, metadata: metadata ?? '' }
-            }),
-        )
+    for (const ids of chunksOf(groupIds, MAX_NAMES_PER_REQUEST)) {
+      for (const group of await fetchOffsets(this.#client, node, ids)) {
+        const offsets = flatPartitions(group.topics)
+          .filter((one) => one.errorCode === errors.NONE && one.committedOffset >= 0)
+          .map(({ topic, partition, committedOffset: offset, metadata }) => {
+            return { topic, partition, offset, metadata: metadata ?? '' }
+          })
         found.set(group.groupId, { errorCode: group.errorCode, offsets })
       }
     }

@@ -2,7 +2,7 @@
 import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
-import { createTopics } from '../../client/admin/topics.ts'
+import { configsOf, ensureTopics } from '../../client/admin/topics.ts'
 import { type Client, consume, KafkaError } from '../../client/index.ts'
 
 /**
@@ -16,16 +16,9 @@ export async function createCompacted(
   settings: Readonly<Record<string, string>> = {},
   replicationFactor = -1,
 ): Promise<boolean> {
-  const all = Object.entries({ 'cleanup.policy': 'compact', ...settings })
-  const configs = all.map(([name, value]) => ({ name, value }))
-  const [made] = await createTopics(client, [
-    { name, numPartitions: 1, replicationFactor, configs },
-  ])
-  const errorCode = made?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
-  if (errorCode === errors.NONE || errorCode === errors.TOPIC_ALREADY_EXISTS) {
-    return errorCode === errors.NONE
-  }
-  throw new KafkaError(errorCode, `create ${name}`)
+  const configs = configsOf({ 'cleanup.policy': 'compact', ...settings })
+  const topic = { name, numPartitions: 1, replicationFactor, configs }
+  return (await ensureTopics(client, [topic])).length > 0
 }
 
 /**

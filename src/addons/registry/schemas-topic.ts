@@ -12,7 +12,7 @@ import { LATEST, listOffsets } from '../../client/readers/consume.ts'
 import { fetchBatches } from '../../client/fetch/fetch-batches.ts'
 import { produce } from '../../client/producer/produce.ts'
 import type { Logger } from '../../../base/logger.ts'
-import { createTopics } from '../../client/admin/topics.ts'
+import { configsOf, ensureTopics } from '../../client/admin/topics.ts'
 import { TopicTracker } from '../../client/connection/topic-tracker.ts'
 import type { Catalog } from './catalog.ts'
 import { type Change, changeOf, recordOf } from './changes.ts'
@@ -87,16 +87,10 @@ export class SchemasTopic {
     const replicationFactor = Math.min(this.#options.replicationFactor, brokers.length)
     // The size limit is raised because a record holds the schema as a JSON string, with each quote
     // escaped.
-    const configs = [
-      { name: 'cleanup.policy', value: 'compact' },
-      { name: 'max.message.bytes', value: `${4 * MIB}` },
-    ]
+    const configs = configsOf({ 'cleanup.policy': 'compact', 'max.message.bytes': `${4 * MIB}` })
     const wanted = { name, numPartitions: 1, replicationFactor, configs }
-    const { errorCode } = (await createTopics(this.#client, [wanted]))[0]!
-    if (errorCode === errors.NONE)
+    if ((await ensureTopics(this.#client, [wanted])).length > 0)
       log.info('Created the schemas topic', { topic: name, replicationFactor })
-    else if (errorCode !== errors.TOPIC_ALREADY_EXISTS)
-      throw new KafkaError(errorCode, `create ${name}`)
     const { clock } = this.#client
     const backoff = new Backoff(clock, { timeoutMs: deadline - clock.monotonic() })
     while ((await this.#findTopic(this.#client)) === undefined) {

@@ -6,9 +6,9 @@ import {
   PERMISSIONS,
   RESOURCE_TYPES,
 } from '../../../protocol/acls.ts'
+import type { Acl } from '../../client/admin/acls.ts'
 import { placeholderProblem } from '../../config/placeholder.ts'
 import type { Field } from './field.ts'
-import type { SeedAcl } from './seed.ts'
 
 /** The field that names the resource of an ACL, for each resource type. */
 export const RESOURCE_FIELDS = {
@@ -33,11 +33,11 @@ export function readUsers(section: Field | undefined): Map<string, string> {
   )
 }
 
-export function readAcls(section: Field | undefined): SeedAcl[] {
+export function readAcls(section: Field | undefined): Acl[] {
   return section?.items().flatMap(readAcl) ?? []
 }
 
-function readAcl(field: Field): SeedAcl[] {
+function readAcl(field: Field): Acl[] {
   const fields = field.fields([...ACL_FIELDS, ...RESOURCE_NAMES])
   const [resource, other] = RESOURCE_NAMES.filter((name) => fields[name] !== undefined)
   if (resource === undefined || other !== undefined) {
@@ -58,7 +58,7 @@ function readAcl(field: Field): SeedAcl[] {
   return operations.map((operation) => ({
     resourceType: RESOURCE_TYPES.indexOf(type),
     resourceName,
-    resourcePatternType: PATTERN_TYPES.indexOf(pattern),
+    patternType: PATTERN_TYPES.indexOf(pattern),
     principal,
     host: fields.host?.text() ?? '*',
     operation: OPERATIONS.indexOf(operation.oneOf(['ALL', ...OPERATIONS_ON[type]])),

@@ -4,6 +4,7 @@ import { pushAll } from '../../../base/arrays.ts'
 import { getOrCreate } from '../../../base/maps.ts'
 import type { Random } from '../../../base/random.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { isChangelogTopic } from '../../../protocol/streams-topics.ts'
 import type { Client } from '../../client/client.ts'
 import { hasCode } from '../../client/errors.ts'
 import {
@@ -17,7 +18,7 @@ import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import { Coordinator } from '../../client/connection/coordinator.ts'
-import { createAcls, createMissingUsers } from './access.ts'
+import { createMissingUsers, createSeedAcls } from './access.ts'
 import { forEachTopic } from './each-topic.ts'
 import { Markers } from './markers.ts'
 import { fillTopic, migrateTopic, type TopicOutcome } from './migration.ts'
@@ -91,7 +92,7 @@ export async function applySeed(
   pushAll(changes, await applyOffsets(requests, seed, outcomes, options))
   pushAll(changes, await createMissingUsers(client, seed.users, options))
   // ACLs come last, because they may deny the steps above to this client.
-  pushAll(changes, await createAcls(client, seed.acls, options))
+  pushAll(changes, await createSeedAcls(client, seed.acls, options))
   const ofTopics = outcomes.flatMap(({ differences: clauses }, i) =>
     clauses.length === 0
       ? []
@@ -183,7 +184,7 @@ function setSchemaIds({ topics }: Seed, ids: ReadonlyMap<SeedSchema, number>): v
 /** Returns the seed's changelog topics of a streams job whose offsets are given as numbers. */
 function changelogsOf({ topics }: Seed, { group, position }: SeedOffsets): SeedTopic[] {
   if (typeof position === 'string') return []
-  return topics.filter(({ name }) => name.startsWith(`${group}-`) && name.endsWith('-changelog'))
+  return topics.filter(({ name }) => isChangelogTopic(name, group))
 }
 
 /**

@@ -1,14 +1,8 @@
 // Exports the ACLs that apply to the exported topics and groups.
-import {
-  ANY_ACL_FILTER,
-  OPERATIONS,
-  OPERATIONS_ON,
-  PATTERN_TYPES,
-  PERMISSIONS,
-  RESOURCE_TYPES,
-} from '../../../protocol/acls.ts'
+import { OPERATIONS_ON } from '../../../protocol/acls.ts'
 import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { describeAcls, namedAcl } from '../../client/admin/acls.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { RESOURCE_FIELDS } from './access-fields.ts'
@@ -27,33 +21,31 @@ export async function exportAcls(
 ): Promise<object[]> {
   if ((await client.link()).version(DescribeAcls) === undefined) return []
   if (await lacksAuthorizer(client)) return []
-  const { errorCode, resources } = await client.send(DescribeAcls, ANY_ACL_FILTER)
+  const { errorCode, acls } = await describeAcls(client)
   if (NO_ACLS.includes(errorCode)) return []
   if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'describe ACLs')
   const entries = new Map<string, { operations: string[] }>()
-  for (const { resourceType, resourceName, patternType, acls } of resources) {
+  for (const acl of acls.map(namedAcl)) {
+    const { resourceType, resourceName, principal, host, operation } = acl
     const field = (['topic', 'group'] as const).find(
-      (each) => RESOURCE_FIELDS[each] === RESOURCE_TYPES[resourceType],
+      (each) => RESOURCE_FIELDS[each] === resourceType,
     )
-    const isPrefixed = PATTERN_TYPES[patternType] === 'PREFIXED'
+    const isPrefixed = acl.patternType === 'PREFIXED'
     const applies = (name: string): boolean =>
       isPrefixed ? name.startsWith(resourceName) : resourceName === '*' || resourceName === name
     if (field === undefined || !names[field].some(applies)) continue
     const effective: readonly string[] = ['ALL', ...OPERATIONS_ON[RESOURCE_FIELDS[field]]]
-    for (const { principal, host, operation, permissionType } of acls) {
-      const name = OPERATIONS[operation] ?? ''
-      if (!effective.includes(name)) continue
-      const entry = {
-        principal,
-        [field]: resourceName,
-        ...(isPrefixed && { patternType: 'PREFIXED' }),
-        ...(PERMISSIONS[permissionType] === 'DENY' && { permission: 'DENY' }),
-        ...(host !== '*' && { host }),
-      }
-      const key = JSON.stringify(entry)
-      const operations = [...(entries.get(key)?.operations ?? []), name].sort()
-      entries.set(key, { ...entry, operations })
+    if (!effective.includes(operation)) continue
+    const entry = {
+      principal,
+      [field]: resourceName,
+      ...(isPrefixed && { patternType: 'PREFIXED' }),
+      ...(acl.permission === 'DENY' && { permission: 'DENY' }),
+      ...(host !== '*' && { host }),
     }
+    const key = JSON.stringify(entry)
+    const operations = [...(entries.get(key)?.operations ?? []), operation].sort()
+    entries.set(key, { ...entry, operations })
   }
   return [...entries.keys()].sort().map((key) => entries.get(key)!)
 }

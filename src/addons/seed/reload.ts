@@ -2,13 +2,13 @@
 //
 // Nothing is deleted until a check has shown that the cluster accepts the new topics.
 import { Backoff } from '../../../base/retry.ts'
-import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { OPERATIONS } from '../../../protocol/acls.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { ClientError } from '../../client/errors.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
+import { peekMetadata } from '../../client/admin/cluster.ts'
 import { createTopics, deleteTopics } from '../../client/admin/topics.ts'
 import { PeerError } from '../../net/peer.ts'
 import type { SeedTopic } from './seed.ts'
@@ -30,8 +30,7 @@ const HARMLESS_ERRORS: readonly number[] = [
  * anything. Rejects with StartFailure if it would not.
  */
 export async function checkReload(client: Client, topics: readonly SeedTopic[]): Promise<void> {
-  const draft = { topics: null, includeTopicAuthorizedOperations: true }
-  const metadata = await client.send(Metadata, draft)
+  const metadata = await peekMetadata(client, null, { withOperations: true })
   const allowed = new Map(metadata.topics.map((one) => [one.name, one.topicAuthorizedOperations]))
   for (const topic of topics) {
     const { name } = topic
@@ -112,8 +111,7 @@ export async function waitForTopics(
   const backoff = new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs, initialMs: 50 })
   const isCurrent = async (to: number): Promise<boolean> => {
     try {
-      const draft = { topics: null, allowAutoTopicCreation: false }
-      const { topics } = await client.send(Metadata, draft, { to })
+      const { topics } = await peekMetadata(client, null, { to })
       const known = new Set(
         topics.filter((each) => !deletedIds.has(each.topicId)).map((each) => each.name),
       )

@@ -3,6 +3,7 @@ import type { RecordHeader } from '../../../protocol/records/index.ts'
 import type { Partitioner } from '../../client/producer/partitioner.ts'
 import { type CommandTarget, printedCommand } from '../../client/printed-command.ts'
 import type { Schema, SchemaType } from '../registry/formats/format.ts'
+import type { Acl } from '../../client/admin/acls.ts'
 
 export const MANIFEST = 'seed.yaml'
 
@@ -25,7 +26,7 @@ export interface Seed {
   readonly compatibility: ReadonlyMap<string, string>
   /** Maps user names to passwords. */
   readonly users: ReadonlyMap<string, string>
-  readonly acls: readonly SeedAcl[]
+  readonly acls: readonly Acl[]
   readonly offsets: readonly SeedOffsets[]
 }
 
@@ -91,16 +92,6 @@ export interface SeedSchema {
 }
 
 /** An ACL with the codes of CreateAcls. */
-export interface SeedAcl {
-  readonly resourceType: number
-  readonly resourceName: string
-  readonly resourcePatternType: number
-  readonly principal: string
-  readonly host: string
-  readonly operation: number
-  readonly permissionType: number
-}
-
 /** The committed offsets of one group in one topic. */
 export interface SeedOffsets {
   readonly group: string

@@ -1,13 +1,12 @@
 // With eligible leader replicas (KIP-966), min.insync.replicas is stored in the metadata log and
 // the nodes' static setting is ignored. This module changes the value in the metadata log.
-import { CLIENT_SOFTWARE } from '../../../base/version.ts'
 import type { Clock } from '../../../base/clock.ts'
-import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { alterConfigs, describeConfigs } from '../../client/admin/configs.ts'
 import { connectClient, KafkaError } from '../../client/index.ts'
 import { ELR_VERSION } from '../../broker/controller/features.ts'
+import { describeFeatures } from '../../client/admin/features.ts'
 import type { Address, Network } from '../../net/network.ts'
 
 const KEY = 'min.insync.replicas'
@@ -23,9 +22,7 @@ export async function alterMinIsr(
 ): Promise<string | undefined> {
   const client = await connectClient({ ...environment, bootstrap, clientId: 'samsa-cluster' })
   try {
-    const { finalizedFeatures } = await client.send(ApiVersions, CLIENT_SOFTWARE)
-    const elr = finalizedFeatures.find(({ name }) => name === ELR_VERSION)
-    if ((elr?.maxVersionLevel ?? 0) === 0) return undefined
+    if (!(await describeFeatures(client)).levels.get(ELR_VERSION)) return undefined
     const described = await describeConfigs(client, RESOURCE_BROKER, [''], { keys: [KEY] })
     const before = described[0]?.configs.find(({ name }) => name === KEY)?.value
     if (before === minimum) return undefined

@@ -1,10 +1,6 @@
 // Collects and formats the output of `samsa cluster status`. The state of the processes comes from
 // the launcher. Leaders, epochs, in-sync replicas and high watermarks come from the running nodes.
 import { pushAll } from '../../../base/arrays.ts'
-import { Metadata } from '../../../protocol/api/03-metadata.ts'
-import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
-import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
-import { METADATA_LOG } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Client, LATEST } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -12,6 +8,9 @@ import { parseAddress } from '../shared/connection.ts'
 import type { LauncherStatus } from './launcher.ts'
 import { SAMSA } from './plan.ts'
 import { table } from '../shared/table.ts'
+import { peekMetadata } from '../../client/admin/cluster.ts'
+import { describeQuorum } from '../../client/admin/quorum.ts'
+import { sendListOffsets } from '../../client/admin/topic-offsets.ts'
 
 export interface PartitionView {
   readonly name: string
@@ -59,7 +58,7 @@ export class Observer {
     for (const { address } of running) {
       try {
         const client = await this.#clientOf(address)
-        const { topics } = await client.send(Metadata, { topics: null })
+        const { topics } = await peekMetadata(client, null)
         // Without a quorum, a broker still returns topic metadata but cannot reach a controller.
         const quorum = await quorumOf(client, status).catch(() => ({
           status,
@@ -102,18 +101,18 @@ export class Observer {
         const led = topics
           .filter(({ isInternal }) => !isInternal)
           .map(({ name, partitions }) => ({
+            to: 'any' as const,
+            place: LATEST,
             name: name!,
             partitions: partitions
               .filter(({ leaderId }) => leaderId === id)
-              .map(({ partitionIndex }) => ({ partitionIndex, timestamp: LATEST })),
+              .map(({ partitionIndex }) => partitionIndex),
           }))
           .filter(({ partitions }) => partitions.length > 0)
         if (led.length === 0) return
         try {
           const client = await this.#clientOf(address)
-          const draft = { replicaId: -1, isolationLevel: 0, topics: led, timeoutMs: TIMEOUT_MS }
-          const response = await client.send(ListOffsets, draft)
-          for (const { name, partitions } of response.topics) {
+          for (const { name, partitions } of await sendListOffsets(client, led)) {
             for (const { partitionIndex, errorCode, offset } of partitions) {
               if (errorCode === errors.NONE) ends.set(`${name}-${partitionIndex}`, offset)
             }
@@ -156,8 +155,7 @@ async function quorumOf(
   client: Client,
   status: LauncherStatus,
 ): Promise<Omit<ClusterView, 'partitions'>> {
-  const response = await client.send(DescribeQuorum, METADATA_LOG)
-  const found = response.topics[0]?.partitions[0]
+  const { state: found } = await describeQuorum(client)
   const voters = found?.currentVoters ?? []
   const nodes = status.nodes.map((node) =>
     voters.length === 0

@@ -2,16 +2,14 @@
 // (kraft.version 1) that this requires, and adds the node once, so that it does not join again
 // after it was removed.
 import type { Clock } from '../../../base/clock.ts'
-import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
-import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
-import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
-import { METADATA_LOG } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { type Client, connectClient } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { formatDirectory } from '../../broker/controller/format.ts'
 import type { Address, Network } from '../../net/network.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { updateFeatures } from '../../client/admin/features.ts'
+import { addRaftVoter, describeQuorum } from '../../client/admin/quorum.ts'
 import { type ClusterPlan, configOf } from './plan.ts'
 
 export interface QuorumAccess {
@@ -24,16 +22,14 @@ export interface QuorumAccess {
 const POLL_INTERVAL_MS = 200
 const TIMEOUT_MS = 60_000
 const ADD_TIMEOUT_MS = 10_000
-const UPGRADE = 1
 
 /**
  * Upgrades the cluster to a dynamic quorum. Rejects with StartFailure if the response has an error
  * code.
  */
 export async function enableDynamicQuorum(requesting: QuorumAccess): Promise<void> {
-  const feature = { feature: 'kraft.version', maxVersionLevel: 1, upgradeType: UPGRADE }
   const response = await withClient(requesting, (client) =>
-    client.send(UpdateFeatures, { timeoutMs: TIMEOUT_MS, featureUpdates: [feature] }),
+    updateFeatures(client, [['kraft.version', 1]]),
   )
   if (response.errorCode === errors.NONE) return
   const why = response.errorMessage ?? errorName(response.errorCode)
@@ -75,13 +71,11 @@ export function addVoter(
     const until = requesting.clock.monotonic() + TIMEOUT_MS
     let why = 'it does not fetch the metadata log'
     while (requesting.clock.monotonic() < until) {
-      const quorum = (await client.send(DescribeQuorum, METADATA_LOG)).topics[0]?.partitions[0]
-      const { currentVoters = [], observers = [] } = quorum ?? {}
+      const { currentVoters = [], observers = [] } = (await describeQuorum(client)).state ?? {}
       if (currentVoters.some(({ replicaId }) => replicaId === voterId)) return currentVoters.length
       const observer = observers.find(({ replicaId }) => replicaId === voterId)
       if (observer !== undefined) {
-        const { errorCode, errorMessage } = await client.send(AddRaftVoter, {
-          clusterId: null,
+        const { errorCode, errorMessage } = await addRaftVoter(client, {
           timeoutMs: ADD_TIMEOUT_MS,
           voterId,
           voterDirectoryId: observer.replicaDirectoryId,

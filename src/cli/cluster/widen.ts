@@ -2,8 +2,9 @@
 // so that they survive the loss of that broker. Partitions that already have enough replicas are
 // not changed.
 import type { Clock } from '../../../base/clock.ts'
-import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
+import { alterReassignments, type Reassignment } from '../../client/admin/partitions.ts'
+import { firstFailure, flatPartitions } from '../../client/admin/requests.ts'
 import { type ClusterMetadata, connectClient } from '../../client/index.ts'
 import type { Address, Network } from '../../net/network.ts'
 
@@ -13,18 +14,13 @@ type Topics = ClusterMetadata['topics']
  * Returns the reassignments that make `nodes` the replicas of each partition that has fewer
  * replicas. The preferred leaders rotate by partition index.
  */
-export function replicationIncreases(topics: Topics, nodes: readonly number[]) {
-  return topics
-    .map(({ name, partitions }) => ({
-      name: name!,
-      partitions: partitions
-        .filter(({ replicaNodes }) => replicaNodes.length < nodes.length)
-        .map(({ partitionIndex }) => {
-          const first = partitionIndex % nodes.length
-          return { partitionIndex, replicas: [...nodes.slice(first), ...nodes.slice(0, first)] }
-        }),
-    }))
-    .filter(({ partitions }) => partitions.length > 0)
+export function replicationIncreases(topics: Topics, nodes: readonly number[]): Reassignment[] {
+  return flatPartitions(topics)
+    .filter(({ replicaNodes }) => replicaNodes.length < nodes.length)
+    .map(({ topic, partition }) => {
+      const first = partition % nodes.length
+      return { topic, partition, replicas: [...nodes.slice(first), ...nodes.slice(0, first)] }
+    })
 }
 
 /** Whether every partition has at least `copies` in-sync replicas. */
@@ -52,16 +48,13 @@ export async function increaseReplication(
   const client = await connectClient({ ...environment, bootstrap, clientId: 'samsa-cluster' })
   try {
     const { topics: before } = await client.metadata(null)
-    const topics = replicationIncreases(before, nodes)
-    const response = await client.send(AlterPartitionReassignments, { topics })
-    const rejected = response.responses
-      .flatMap(({ partitions }) => partitions)
-      .find(({ errorCode }) => errorCode !== errors.NONE)
-    const errorCode = rejected?.errorCode ?? response.errorCode
+    const moves = replicationIncreases(before, nodes)
+    const response = await alterReassignments(client, moves)
+    const { errorCode } = firstFailure(response.partitions) ?? response
     if (errorCode !== errors.NONE) throw new Error(errorName(errorCode))
     while (!areFullyReplicated((await client.metadata(null)).topics, nodes.length))
       await environment.pause(POLL_INTERVAL_MS)
-    return topics.reduce((count, { partitions }) => count + partitions.length, 0)
+    return moves.length
   } finally {
     await client.close()
   }

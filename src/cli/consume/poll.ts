@@ -14,7 +14,11 @@ import {
 } from '../../client/index.ts'
 import { byLeader } from '../../client/connection/leaders.ts'
 import { printedCommand } from '../../client/printed-command.ts'
-import { formatTopicPartition, numbersByTopic } from '../../client/topic-partition.ts'
+import {
+  eachPartition,
+  formatTopicPartition,
+  numbersByTopic,
+} from '../../client/topic-partition.ts'
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { findGroup } from '../../client/admin/groups.ts'
@@ -38,7 +42,7 @@ export async function followTopics(
   const { context, client, printer, selection, committed, signal } = reading
   const consumer = new Consumer({ ...consumerOptions(reading), reset: () => 'earliest' })
   try {
-    consumer.assign(partitionsIn(topics))
+    consumer.assign(eachPartition(topics))
     for (const selected of topics) {
       const { topic, start } = selected
       let { partitions } = selected
@@ -62,7 +66,7 @@ export async function followTopics(
         throw error
       })
       // Nothing is unassigned, because a broker with outdated metadata may omit a topic.
-      const all = [...consumer.assignment(), ...partitionsIn(current)]
+      const all = [...consumer.assignment(), ...eachPartition(current)]
       consumer.assign([...new Map(all.map((one) => [formatTopicPartition(one), one])).values()])
       refreshAt = client.clock.monotonic() + METADATA_MAX_AGE_MS
     }
@@ -82,7 +86,7 @@ export async function readInGroup(
   const starts = new Map<string, StartingPoint>()
   for (const selected of topics) {
     if (!isStartingPoint(selected.start)) continue
-    for (const partition of partitionsIn([selected]))
+    for (const partition of eachPartition([selected]))
       starts.set(formatTopicPartition(partition), selected.start)
   }
   const options = consumerOptions(reading)
@@ -247,10 +251,4 @@ function consumerOptions({ context, client, committed }: ConsumeRun): ConsumerOp
     metadataMaxAgeMs: METADATA_MAX_AGE_MS,
     onRetriableError: ({ message }) => context.error(`Cannot read: ${message}. Retrying.\n`),
   }
-}
-
-function partitionsIn(topics: readonly Omit<SelectedTopic, 'start'>[]): TopicPartition[] {
-  return topics.flatMap(({ topic, partitions }) =>
-    partitions.map((partition) => ({ topic, partition })),
-  )
 }

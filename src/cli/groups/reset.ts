@@ -13,6 +13,7 @@ import { mapInBatches } from '../../client/admin/topic-batches.ts'
 import { byTopic } from '../../client/topic-partition.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { isRepartitionTopic } from '../../../protocol/streams-topics.ts'
 import { splitList } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { inputOffsets } from '../kafka-tools/reset-streams-groups.ts'
@@ -204,15 +205,10 @@ function warnOfShift(
   by: number,
 ): void {
   for (const { topic, partition, offset, endOffset, lag } of report.partitions) {
-    const warning = shiftWarning({ start: offset!, lag }, endOffset ?? 0, by)
+    const warning = shiftWarning({ offset: offset!, lag }, endOffset ?? 0, by)
     if (warning && changes.some((one) => one.topic === topic && one.partition === partition))
       context.error(notice(`${topic}-${partition}: ${warning}`))
   }
-}
-
-/** The broker knows internal topics only for the streams protocol, so this goes by their names. */
-function isRepartitionTopic(group: string, topic: string): boolean {
-  return topic.startsWith(`${group}-`) && /-(repartition|subscription-.+-topic)$/i.test(topic)
 }
 
 export const STOP_CONSUMERS =
@@ -228,7 +224,7 @@ async function defaultScopes(
   // would make it process its records twice.
   const inputs = report.type === 'streams' ? await inputOffsets(client, group) : undefined
   const names = [...byTopic(report.partitions.filter(({ offset }) => offset !== null)).keys()]
-  const topics = names.filter((topic) => inputs?.has(topic) ?? !isRepartitionTopic(group, topic))
+  const topics = names.filter((topic) => inputs?.has(topic) ?? !isRepartitionTopic(topic, group))
   if (topics.length > 0) return topics.map((topic) => ({ topic }))
   throw new StartFailure(`Group ${group} has no offsets. Select the topics to reset with --topic.`)
 }

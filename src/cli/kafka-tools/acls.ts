@@ -1,16 +1,18 @@
 // Implements kafka-acls, which lists, adds and removes ACLs. Its options and output match Apache
 // Kafka's tool.
-import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
-import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
-import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
-import { errors } from '../../../protocol/errors.ts'
-import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../protocol/acls.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
+import {
+  type Acl,
+  createAcls,
+  deleteAcls,
+  describeAcls,
+  namedAcl,
+} from '../../client/admin/acls.ts'
 import { BOOTSTRAP_OPTIONS } from './bootstrap-options.ts'
 import { aclsOf, type Entry, patternTypeOf, type Resource, resourcesOf } from './acl-options.ts'
-import { BrokerError } from './java-error.ts'
+import { BrokerError, checked } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { principalsOf, principalText } from './principals.ts'
 import { onlyAction, rejectCombination, withToolClient } from './tool-client.ts'
@@ -149,14 +151,8 @@ async function add(client: Client, options: ToolOptions, { out }: CommandContext
     })
     if (missing.length === 0) continue
     out(`Adding ACLs for resource \`${resourceText(resource)}\`: \n ${formatEntries(missing)}\n\n`)
-    const creations = missing.map((entry) => ({
-      resourceType: RESOURCE_TYPES.indexOf(resource.type),
-      resourceName: resource.name,
-      resourcePatternType: PATTERN_TYPES.indexOf(resource.pattern),
-      ...numbersOf(entry),
-    }))
-    const { results } = await client.send(CreateAcls, { creations })
-    for (const { errorCode, errorMessage } of results) throwIfError(errorCode, errorMessage)
+    const creations = missing.map((entry) => ({ ...resourceCodes(resource), ...numbersOf(entry) }))
+    for (const result of await createAcls(client, creations)) checked(result)
   }
 }
 
@@ -180,14 +176,10 @@ async function remove(
         : `Are you sure you want to remove ACLs: \n ${formatEntries(entries)}\n from ${where}`
     if (!(await isConfirmed(query))) continue
     const filters = (entries.length === 0 ? [undefined] : entries).map((entry) => ({
-      ...resourceFilter(resource),
-      ...entryFilter(entry),
+      ...resourceCodes(resource),
+      ...(entry && numbersOf(entry)),
     }))
-    const { filterResults } = await client.send(DeleteAcls, { filters })
-    for (const { errorCode, errorMessage, matchingAcls } of filterResults) {
-      throwIfError(errorCode, errorMessage)
-      for (const acl of matchingAcls) throwIfError(acl.errorCode, acl.errorMessage)
-    }
+    checked(await deleteAcls(client, filters))
   }
   await responses.return(undefined)
 }
@@ -214,9 +206,8 @@ async function list(client: Client, options: ToolOptions, { out }: CommandContex
   }
 }
 
-type DescribedResource = ResponseOf<typeof DescribeAcls>['resources'][number]
 /** ACL entries, keyed by their printed form. */
-type Acls = ReadonlyMap<string, DescribedResource['acls'][number]>
+type Acls = ReadonlyMap<string, Acl>
 
 /**
  * Fetches the ACLs of a resource, or of all resources if it is undefined. The result is keyed by
@@ -226,33 +217,21 @@ async function describedAcls(
   client: Client,
   resource: Resource | undefined,
 ): Promise<Map<string, Acls>> {
-  const filter = { ...resourceFilter(resource), ...entryFilter(undefined) }
-  const { errorCode, errorMessage, resources } = await client.send(DescribeAcls, filter)
-  throwIfError(errorCode, errorMessage)
+  const { acls } = checked(await describeAcls(client, resource && resourceCodes(resource)))
   return new Map(
-    resources.map((resource) => [
-      describedResource(resource),
-      new Map(resource.acls.map((acl) => [describedEntry(acl), acl])),
+    Array.from(Map.groupBy(acls, describedResource), ([text, entries]) => [
+      text,
+      new Map(entries.map((acl) => [describedEntry(acl), acl])),
     ]),
   )
 }
 
-const ANY = 1
-
-function resourceFilter(resource: Resource | undefined) {
+function resourceCodes({ type, name, pattern }: Resource) {
   return {
-    resourceTypeFilter: resource === undefined ? ANY : RESOURCE_TYPES.indexOf(resource.type),
-    resourceNameFilter: resource?.name ?? null,
-    patternTypeFilter: resource === undefined ? ANY : PATTERN_TYPES.indexOf(resource.pattern),
+    resourceType: RESOURCE_TYPES.indexOf(type),
+    resourceName: name,
+    patternType: PATTERN_TYPES.indexOf(pattern),
   }
-}
-
-function entryFilter(entry: Entry | undefined) {
-  if (entry === undefined) {
-    return { principalFilter: null, hostFilter: null, operation: ANY, permissionType: ANY }
-  }
-  const { principal, host, ...numbers } = numbersOf(entry)
-  return { principalFilter: principal, hostFilter: host, ...numbers }
 }
 
 function numbersOf({ principal, host, operation, permission }: Entry) {
@@ -262,10 +241,6 @@ function numbersOf({ principal, host, operation, permission }: Entry) {
     operation: OPERATIONS.indexOf(operation),
     permissionType: PERMISSIONS.indexOf(permission),
   }
-}
-
-function throwIfError(errorCode: number, message: string | null): void {
-  if (errorCode !== errors.NONE) throw new BrokerError(errorCode, message)
 }
 
 function formatEntries(entries: readonly Entry[]): string {
@@ -280,13 +255,12 @@ function resourceText({ type, name, pattern }: Resource): string {
   return `ResourcePattern(resourceType=${type}, name=${name}, patternType=${pattern})`
 }
 
-function describedResource({ resourceType, resourceName, patternType }: DescribedResource): string {
-  const type = RESOURCE_TYPES[resourceType] ?? 'UNKNOWN'
-  const pattern = PATTERN_TYPES[patternType] ?? 'UNKNOWN'
-  return resourceText({ type, name: resourceName, pattern })
+function describedResource(acl: Acl): string {
+  const { resourceType: type, resourceName: name, patternType: pattern } = namedAcl(acl)
+  return resourceText({ type, name, pattern })
 }
 
-function describedEntry(acl: DescribedResource['acls'][number]): string {
+function describedEntry(acl: ReturnType<typeof numbersOf>): string {
   const operation = OPERATIONS[acl.operation] ?? 'UNKNOWN'
   const permission = PERMISSIONS[acl.permissionType] ?? 'UNKNOWN'
   return `(principal=${acl.principal}, host=${acl.host}, operation=${operation}, permissionType=${permission})`

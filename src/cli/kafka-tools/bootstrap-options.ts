@@ -1,5 +1,4 @@
 // The options of the tools that can connect to either a broker or a controller.
-import type { Client } from '../../client/index.ts'
 import type { ToolDeclaration, ToolOptions } from './options.ts'
 import { rejectCombination, serversOf } from './tool-client.ts'
 
@@ -15,9 +14,4 @@ export const BOOTSTRAP_OPTIONS = {
 export function bootstrapNodesOf(options: ToolOptions, message: string): string {
   rejectCombination(options, 'bootstrap-controller', ['bootstrap-server'])
   return options.one('bootstrap-controller') ?? serversOf(options, message)
-}
-
-/** Any broker forwards a request to the active controller, but another controller does not. */
-export async function toController(client: Client): Promise<{ to: 'controller' | 'any' }> {
-  return { to: (await client.isControllerBootstrap()) ? 'controller' : 'any' }
 }

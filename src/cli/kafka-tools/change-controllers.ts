@@ -1,14 +1,14 @@
 // Implements kafka-metadata-quorum add-controller and remove-controller, which change the voters of
 // the metadata quorum. A new controller's id and listeners are read from its own server.properties.
 import { parseUuid } from '../../../base/uuid.ts'
-import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
-import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { directoryOfEntry } from '../../config/directory-list.ts'
 import { parseProperties } from '../../../base/properties.ts'
 import type { VoterEndpoint } from '../../broker/raft/control-records.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
+import { addRaftVoter, removeRaftVoter } from '../../client/admin/quorum.ts'
+import type { AdminResult } from '../../client/admin/requests.ts'
 import { javaError } from './java-error.ts'
 import { ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { withToolClient } from './tool-client.ts'
@@ -36,10 +36,9 @@ export async function addController(
   const voterDirectoryId = directoryId(context, config)
   const listeners = controllerListeners(config)
   if (!options.has('dry-run')) {
-    const voter = { voterId, voterDirectoryId, listeners }
-    const request = { clusterId: null, timeoutMs: TIMEOUT_MS, ...voter, ackWhenCommitted: true }
+    const voter = { voterId, voterDirectoryId, listeners, timeoutMs: TIMEOUT_MS }
     await withToolClient(context, servers, async (client) =>
-      checkResponse(await client.send(AddRaftVoter, request)),
+      checkResponse(await addRaftVoter(client, voter)),
     )
   }
   const places = listeners.map(({ name, host, port }) => {
@@ -70,9 +69,8 @@ export async function removeController(
     )
   }
   if (!options.has('dry-run')) {
-    const request = { clusterId: null, voterId, voterDirectoryId }
     await withToolClient(context, servers, async (client) =>
-      checkResponse(await client.send(RemoveRaftVoter, request)),
+      checkResponse(await removeRaftVoter(client, voterId, voterDirectoryId)),
     )
   }
   const done = options.has('dry-run') ? 'DRY RUN of removing ' : 'Removed '
@@ -80,10 +78,7 @@ export async function removeController(
   return 0
 }
 
-function checkResponse(response: {
-  readonly errorCode: number
-  readonly errorMessage: string | null
-}): void {
+function checkResponse(response: AdminResult): void {
   if (response.errorCode === errors.NONE) return
   throw new ToolError(javaError(response.errorCode, response.errorMessage))
 }

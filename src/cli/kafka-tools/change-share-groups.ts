@@ -1,5 +1,4 @@
 // Implements kafka-share-groups --delete, --delete-offsets and --reset-offsets.
-import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { defaultMessage, errors } from '../../../protocol/errors.ts'
 import {
   type Client,
@@ -11,7 +10,7 @@ import {
 } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { ListedGroup } from '../../client/admin/groups.ts'
-import { sendToGroupCoordinator } from '../../client/connection/coordinator.ts'
+import { deleteShareGroupOffsets } from '../../client/admin/share-offsets.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 import { deleteEach, failureToDelete, GROUP_ERRORS } from './delete-consumer-groups.ts'
 import { describeShareGroup, shareOffsets } from './describe-share-groups.ts'
@@ -52,11 +51,7 @@ export async function deleteShareOffsets(
 ): Promise<void> {
   const groupId = options.one('group')!
   const names = [...new Set(options.all('topic'))]
-  const topics = names.map((topicName) => ({ topicName }))
-  const response = await sendToGroupCoordinator(client, groupId, {
-    send: (to) => client.send(DeleteShareGroupOffsets, { groupId, topics }, { to }),
-    errorOf: ({ errorCode }) => errorCode,
-  })
+  const response = await deleteShareGroupOffsets(client, groupId, names)
   const { errorCode: code, errorMessage } = response
   const message = errorMessage ?? defaultMessage(code)
   if (GROUP_ERRORS.has(code)) print(`\nError: ${message}\n`)

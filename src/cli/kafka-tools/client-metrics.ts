@@ -3,10 +3,10 @@
 // Kafka's tool.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { randomUuid } from '../../../base/uuid.ts'
-import { ListConfigResources } from '../../../protocol/api/74-list-config-resources.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { listConfigResources } from '../../client/admin/configs.ts'
 import { alterSettings, RESOURCES, settingsOf } from './configs.ts'
 import { BrokerError } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
@@ -99,10 +99,9 @@ function checkOptions(action: Action, options: ToolOptions): void {
 }
 
 async function subscriptions(client: Client): Promise<string[]> {
-  const draft = { resourceTypes: [RESOURCES[TYPE][0]] }
-  const { errorCode, configResources } = await client.send(ListConfigResources, draft)
+  const { errorCode, names } = await listConfigResources(client, RESOURCES[TYPE][0])
   if (errorCode !== errors.NONE) throw new BrokerError(errorCode, null)
-  return configResources.map(({ resourceName }) => resourceName)
+  return names
 }
 
 async function describe(client: Client, wanted: string | undefined): Promise<string> {

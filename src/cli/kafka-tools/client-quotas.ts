@@ -1,17 +1,14 @@
 // The part of kafka-configs that describes and alters the quotas of users, client ids and IP
 // addresses, and the SCRAM credentials of users.
-import { DescribeClientQuotas } from '../../../protocol/api/48-describe-client-quotas.ts'
-import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
-import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-user-scram-credentials.ts'
-import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
-import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import { placeholderProblem } from '../../config/placeholder.ts'
 import { javaDouble } from '../../config/value.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { MIN_ITERATIONS, saltedPassword, type ScramMechanism } from '../../security/scram.ts'
+import { alterClientQuotas, describeClientQuotas } from '../../client/admin/quotas.ts'
+import { alterCredentials, type CredentialChange, describeUsers } from '../../client/admin/users.ts'
+import { MIN_ITERATIONS, SCRAM_TYPES, type ScramMechanism } from '../../security/scram.ts'
 import type { Changes, Entity, EntityType } from './config-entities.ts'
-import { BrokerError } from './java-error.ts'
+import { BrokerError, checked } from './java-error.ts'
 import { ToolFailure, ToolError } from './options.ts'
 
 /** The name of each entity type in requests, and in the printed output. */
@@ -29,17 +26,6 @@ const CLIENT_QUOTA_KEYS = [
   'request_percentage',
   'controller_mutation_rate',
 ]
-
-/** The match types of a DescribeClientQuotas request. */
-const EXACT = 0
-const DEFAULT = 1
-const ANY = 2
-
-const MECHANISMS: Readonly<Record<ScramMechanism, number>> = {
-  'SCRAM-SHA-256': 1,
-  'SCRAM-SHA-512': 2,
-}
-const SALT_BYTES = 20
 
 export async function describeQuotas(
   client: Client,
@@ -60,13 +46,9 @@ export async function describeQuotas(
   }
   const [{ type, name }] = entities as [Entity]
   if (type !== 'users' || entities.length > 1 || name === '') return
-  const users = name === undefined ? null : [{ name }]
-  const { results } = await client.send(DescribeUserScramCredentials, { users })
-  for (const { user, errorCode, credentialInfos } of results) {
-    if (errorCode !== errors.NONE) continue
-    const infos = credentialInfos.map(({ mechanism, iterations }) => {
-      const known = Object.entries(MECHANISMS).find(([, id]) => id === mechanism)
-      return `${known?.[0] ?? 'UNKNOWN'}=iterations=${iterations}`
+  for (const { user, credentials } of (await describeUsers(client, name)).users) {
+    const infos = credentials.map(({ mechanism = 'UNKNOWN', iterations }) => {
+      return `${mechanism}=iterations=${iterations}`
     })
     print(`SCRAM credential configs for user-principal '${user}' are ${infos.join(', ')}\n`)
   }
@@ -74,14 +56,10 @@ export async function describeQuotas(
 
 /** Fetches the matching quotas, sorted by entity name with the defaults first. */
 async function quotasOf(client: Client, entities: readonly Entity[]) {
-  const components = entities.map(({ type, name }) => {
-    const matchType = name === undefined ? ANY : name === '' ? DEFAULT : EXACT
-    return { entityType: KINDS[type]![0], matchType, match: matchType === EXACT ? name! : null }
+  const parts = entities.map(({ type, name }) => {
+    return { entityType: KINDS[type]![0], entityName: name === '' ? null : name }
   })
-  const response = await client.send(DescribeClientQuotas, { components, strict: true })
-  if (response.errorCode !== errors.NONE) {
-    throw new BrokerError(response.errorCode, response.errorMessage)
-  }
+  const response = checked(await describeClientQuotas(client, parts))
   const textOf = (entity: readonly { readonly entityName: string | null }[]): string =>
     entity.map(({ entityName }) => entityName ?? '').join('\0')
   return [...(response.entries ?? [])].sort((one, other) =>
@@ -100,7 +78,7 @@ export async function alterQuotas(
   const quotas = QUOTAS[type] ?? CLIENT_QUOTA_KEYS
   const hasCredentials = type === 'users' && entities.length === 1
   const isCredential = (key: string): key is ScramMechanism =>
-    hasCredentials && Object.hasOwn(MECHANISMS, key)
+    hasCredentials && Object.hasOwn(SCRAM_TYPES, key)
   const known = type === 'users' ? 'quota and SCRAM credential' : 'quota'
   for (const [names, verb] of [
     [[...added.keys()], 'added'],
@@ -120,26 +98,14 @@ export async function alterQuotas(
   if (ofQuotas.added.size + ofQuotas.deleted.length > 0) {
     await alterRates(client, entities, ofQuotas)
   }
-  const credentials = [...added].flatMap(([key, text]) =>
-    isCredential(key) ? [{ key, text }] : [],
-  )
-  const gone = deleted.filter(isCredential)
-  if (credentials.length + gone.length === 0) return
-  const upsertions = credentials.map(({ key, text }) => {
-    const salt = Buffer.from(context.random.bytes(SALT_BYTES))
-    return { name: name!, salt, ...credentialOf(key, text, salt) }
-  })
-  const deletions = gone.map((key) => ({ name: name!, mechanism: MECHANISMS[key] }))
+  const changes = [
+    ...deleted.filter(isCredential).map((mechanism) => ({ mechanism, password: null })),
+    ...[...added].flatMap(([key, text]) => (isCredential(key) ? [credentialOf(key, text)] : [])),
+  ].map((change) => ({ ...change, user: name! }))
+  if (changes.length === 0) return
   // A broker rejects a request that changes two credentials of a user, but ZooKeeper accepts both.
-  const requests = isViaZooKeeper
-    ? [
-        ...deletions.map((one) => ({ deletions: [one], upsertions: [] })),
-        ...upsertions.map((one) => ({ deletions: [], upsertions: [one] })),
-      ]
-    : [{ deletions, upsertions }]
-  for (const request of requests) {
-    const { results } = await client.send(AlterUserScramCredentials, request)
-    const failed = results.find(({ errorCode }) => errorCode !== errors.NONE)
+  for (const request of isViaZooKeeper ? changes.map((one) => [one]) : [changes]) {
+    const failed = await alterCredentials(client, context.random, request)
     if (failed) throw new BrokerError(failed.errorCode, failed.errorMessage)
   }
 }
@@ -150,32 +116,24 @@ async function alterRates(
   { added, deleted }: Changes,
 ): Promise<void> {
   const before = await quotasOf(client, entities)
-  const set = new Set(before.flatMap(({ values }) => values.map(({ key }) => key)))
+  const set = new Set(before.flatMap((one) => one.values.map(({ key }) => key)))
   const missing = deleted.filter((key) => !set.has(key))
   if (missing.length > 0) throw new ToolError(`Invalid config(s): ${missing.join(',')}`)
   const entity = entities.map(({ type, name }) => {
     return { entityType: KINDS[type]![0], entityName: name === '' ? null : name! }
   })
-  const ops = [
+  const values = [
     ...Array.from(added, ([key, text]) => {
       const value = text === '' ? Number.NaN : Number(text)
-      if (!Number.isNaN(value)) return { key, value, remove: false }
+      if (!Number.isNaN(value)) return [key, value] as const
       throw new ToolFailure(`Cannot parse quota configuration value for ${key}: ${text}`)
     }),
-    ...deleted.map((key) => ({ key, value: 0, remove: true })),
+    ...deleted.map((key) => [key, null] as const),
   ]
-  const response = await client.send(AlterClientQuotas, {
-    entries: [{ entity, ops }],
-    validateOnly: false,
-  })
-  const { errorCode, errorMessage } = response.entries[0]!
-  if (errorCode !== errors.NONE) throw new BrokerError(errorCode, errorMessage)
+  checked((await alterClientQuotas(client, [{ entity, values }]))[0]!)
 }
 
-/**
- * Parses a SCRAM credential. Only the salted hash of the password is sent to the broker (RFC 5802).
- */
-function credentialOf(key: ScramMechanism, text: string, salt: Buffer) {
+function credentialOf(key: ScramMechanism, text: string): Omit<CredentialChange, 'user'> {
   const match = /^(?:iterations=(-?\d*),)?password=(.*)$/.exec(text)
   if (match === null)
     throw new ToolFailure(
@@ -190,6 +148,5 @@ function credentialOf(key: ScramMechanism, text: string, salt: Buffer) {
   }
   const problem = placeholderProblem(match[2]!)
   if (problem !== undefined) throw new ToolFailure(problem)
-  const salted = saltedPassword(key, match[2]!, salt, iterations)
-  return { mechanism: MECHANISMS[key], iterations, saltedPassword: salted }
+  return { mechanism: key, iterations, password: match[2]! }
 }

@@ -1,12 +1,10 @@
 // Implements kafka-cluster, which prints the cluster id, lists the broker endpoints and unregisters
 // brokers.
-import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
-import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
-import { ENDPOINT_TYPE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { BOOTSTRAP_OPTIONS, bootstrapNodesOf, toController } from './bootstrap-options.ts'
+import { describeCluster, unregisterBroker } from '../../client/admin/cluster.ts'
+import { BOOTSTRAP_OPTIONS, bootstrapNodesOf } from './bootstrap-options.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 import { javaError } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
@@ -57,23 +55,22 @@ export async function describedCluster(
   })
 }
 
-export async function describeCluster(client: Client, options: ToolOptions) {
-  const response = await client.send(DescribeCluster, {
-    includeClusterAuthorizedOperations: false,
-    includeFencedBrokers:
+export async function requestedCluster(client: Client, options: ToolOptions) {
+  const response = await describeCluster(client, {
+    withFenced:
       options.typed.operands[0] === 'list-endpoints' && options.has('include-fenced-brokers'),
-    endpointType: ENDPOINT_TYPE[options.has('bootstrap-controller') ? 'controllers' : 'brokers'],
+    ofControllers: options.has('bootstrap-controller'),
   })
   if (response.errorCode === errors.NONE) return response
   throw new ToolError(javaError(response.errorCode, response.errorMessage))
 }
 
 async function clusterId(client: Client, options: ToolOptions): Promise<string> {
-  return `Cluster ID: ${(await describeCluster(client, options)).clusterId}\n`
+  return `Cluster ID: ${(await requestedCluster(client, options)).clusterId}\n`
 }
 
 async function listEndpoints(client: Client, options: ToolOptions): Promise<string> {
-  const { brokers } = await describeCluster(client, options)
+  const { brokers } = await requestedCluster(client, options)
   const areControllers = options.has('bootstrap-controller')
   const columns = [
     column('ID', 10),
@@ -92,11 +89,7 @@ async function listEndpoints(client: Client, options: ToolOptions): Promise<stri
 
 async function unregister(client: Client, options: ToolOptions): Promise<string> {
   const brokerId = options.number('id')!
-  const { errorCode, errorMessage } = await client.send(
-    UnregisterBroker,
-    { brokerId },
-    await toController(client),
-  )
+  const { errorCode, errorMessage } = await unregisterBroker(client, brokerId)
   if (errorCode !== errors.NONE) throw new ToolError(javaError(errorCode, errorMessage))
   return `Broker ${brokerId} is no longer registered.\n`
 }

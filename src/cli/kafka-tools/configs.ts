@@ -1,7 +1,5 @@
 // Implements kafka-configs, which describes and alters the configuration of topics, brokers,
 // groups, users and clients. Quotas and credentials are handled in client-quotas.ts.
-import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
-import { ListConfigResources } from '../../../protocol/api/74-list-config-resources.ts'
 import {
   CONFIG_SOURCE,
   RESOURCE_BROKER,
@@ -11,15 +9,21 @@ import {
   RESOURCE_TOPIC,
 } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { alterConfigs, describeConfigs, type DescribedConfigs } from '../../client/admin/configs.ts'
+import {
+  alterConfigs,
+  describeConfigs,
+  type DescribedConfigs,
+  listConfigResources,
+} from '../../client/admin/configs.ts'
 import { parseProperties } from '../../../base/properties.ts'
 import type { Client } from '../../client/index.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { BOOTSTRAP_OPTIONS } from './bootstrap-options.ts'
 import { alterQuotas, describeQuotas } from './client-quotas.ts'
 import { type Changes, entitiesOf, type Entity, type EntityType } from './config-entities.ts'
-import { BrokerError } from './java-error.ts'
+import { BrokerError, checked } from './java-error.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
+import { listGroups } from '../../client/admin/groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { onlyAction, withToolClient } from './tool-client.ts'
 import { isZooKeeperOption } from './zookeeper-option.ts'
@@ -244,9 +248,7 @@ export async function settingsOf(
   checkEntityName(type, resourceName)
   const details = { includeSynonyms: true }
   const results = await describeConfigs(client, RESOURCES[type][0], [resourceName], details)
-  const { errorCode, errorMessage, configs: found } = results[0]!
-  if (errorCode !== errors.NONE) throw new BrokerError(errorCode, errorMessage)
-  return found
+  return checked(results[0]!).configs
 }
 
 function checkEntityName(type: EntityType, name: string): void {
@@ -268,19 +270,8 @@ async function namesOf(client: Client, type: ResourceType): Promise<string[]> {
   const ids = brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b)
   if (type === 'brokers') return [...ids.map(String), '']
   if (type === 'broker-loggers') return ids.map(String)
-  const draft = { resourceTypes: [RESOURCES[type][0]] }
-  const { configResources } = await client.send(ListConfigResources, draft)
-  const names = new Set(configResources.map(({ resourceName }) => resourceName))
-  if (type === 'groups') {
-    for (const to of ids) {
-      const { groups } = await client.send(
-        ListGroups,
-        { statesFilter: [], typesFilter: [] },
-        { to },
-      )
-      for (const { groupId } of groups) names.add(groupId)
-    }
-  }
+  const names = new Set((await listConfigResources(client, RESOURCES[type][0])).names)
+  if (type === 'groups') for (const { groupId } of await listGroups(client)) names.add(groupId)
   return [...names].sort()
 }
 
@@ -299,6 +290,5 @@ export async function alterSettings(
     ...deleted.map((key) => ({ name: key, value: null })),
   ]
   checkEntityName(type, name)
-  const { errorCode, errorMessage } = await alterConfigs(client, [resourceType, name], changes)
-  if (errorCode !== errors.NONE) throw new BrokerError(errorCode, errorMessage)
+  checked(await alterConfigs(client, [resourceType, name], changes))
 }

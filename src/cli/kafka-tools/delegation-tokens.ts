@@ -1,16 +1,19 @@
 // Implements kafka-delegation-tokens. A delegation token is a temporary secret that lets a client
 // authenticate as a user who has already authenticated in another way.
-import { CreateDelegationToken } from '../../../protocol/api/38-create-delegation-token.ts'
-import { RenewDelegationToken } from '../../../protocol/api/39-renew-delegation-token.ts'
-import { ExpireDelegationToken } from '../../../protocol/api/40-expire-delegation-token.ts'
-import { DescribeDelegationToken } from '../../../protocol/api/41-describe-delegation-token.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
+import {
+  createToken,
+  describeTokens,
+  expireToken,
+  type NamedPrincipal,
+  renewToken,
+} from '../../client/admin/delegation-tokens.ts'
 import { column, tableLines } from './columns.ts'
 import { javaError } from './java-error.ts'
 import { type ToolDeclaration, type ToolOptions, ToolError } from './options.ts'
-import { type NamedPrincipal, principalsOf, principalText } from './principals.ts'
+import { principalsOf, principalText } from './principals.ts'
 import { onlyAction, rejectCombination, requireOptions, withToolClient } from './tool-client.ts'
 
 export const delegationTokensTool = {
@@ -104,12 +107,7 @@ async function create(client: Client, options: ToolOptions, print: Print): Promi
   )
   const [owner, other] = principalsOf(options, 'owner-principal')
   if (other !== undefined) options.warn('--create uses only the first --owner-principal.')
-  const response = await client.send(CreateDelegationToken, {
-    ownerPrincipalType: owner?.principalType ?? null,
-    ownerPrincipalName: owner?.principalName ?? null,
-    renewers,
-    maxLifetimeMs,
-  })
+  const response = await createToken(client, owner, renewers, maxLifetimeMs)
   throwIfError(response.errorCode)
   print(`Created delegation token with tokenId : ${response.tokenId}\n`)
   const requester = {
@@ -124,10 +122,7 @@ async function renew(client: Client, options: ToolOptions, print: Print): Promis
   const hmac = options.one('hmac') ?? ''
   const renewPeriodMs = options.number('renew-time-period') ?? -1
   print(`Calling renew token operation with hmac :${hmac} , renew-time-period :${renewPeriodMs}\n`)
-  const response = await client.send(RenewDelegationToken, {
-    hmac: decodeHmac(hmac),
-    renewPeriodMs,
-  })
+  const response = await renewToken(client, decodeHmac(hmac), renewPeriodMs)
   throwIfError(response.errorCode)
   print(`Completed renew operation. New expiry date : ${formatMinute(response.expiryTimestampMs)}`)
 }
@@ -138,8 +133,7 @@ async function expire(client: Client, options: ToolOptions, print: Print): Promi
   print(
     `Calling expire token operation with hmac :${hmac} , expire-time-period :${expiryTimePeriodMs}\n`,
   )
-  const draft = { hmac: decodeHmac(hmac), expiryTimePeriodMs }
-  const response = await client.send(ExpireDelegationToken, draft)
+  const response = await expireToken(client, decodeHmac(hmac), expiryTimePeriodMs)
   throwIfError(response.errorCode)
   print(`Completed expire operation. New expiry date : ${formatMinute(response.expiryTimestampMs)}`)
 }
@@ -151,7 +145,7 @@ async function describe(client: Client, options: ToolOptions, print: Print): Pro
       ? 'Calling describe token operation for current user.\n'
       : `Calling describe token operation for owners: ${formatPrincipals(owners)}\n`,
   )
-  const { errorCode, tokens } = await client.send(DescribeDelegationToken, { owners })
+  const { errorCode, tokens } = await describeTokens(client, owners)
   throwIfError(errorCode)
   const rows = tokens.map((token) => {
     const requester = {

@@ -2,11 +2,12 @@
 // group or partition.
 import { pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
-import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { defaultMessage, errorName, errors } from '../../../protocol/errors.ts'
+import { deleteGroupOffsets } from '../../client/admin/group-offsets.ts'
 import { deleteGroup } from '../../client/admin/groups.ts'
-import { sendToGroupCoordinator } from '../../client/connection/coordinator.ts'
+import { firstFailure } from '../../client/admin/requests.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
+import { eachPartition } from '../../client/topic-partition.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 import { javaError } from './java-error.ts'
 import { partitionsNamed } from './topic-partitions.ts'
@@ -69,24 +70,12 @@ export async function deleteOffsets(
     if (typeof all === 'number') outcomes.push({ topic, partition: -1, errorCode: all })
     else requested.set(topic, new Set([...(requested.get(topic) ?? []), ...all]))
   }
-  const topics = Array.from(requested, ([name, partitions]) => ({
-    name,
-    partitions: Array.from(partitions, (partitionIndex) => ({ partitionIndex })),
-  }))
-  const response = await sendToGroupCoordinator(client, groupId, {
-    send: (to) => client.send(OffsetDelete, { groupId, topics }, { to }),
-    errorOf: ({ errorCode }) => errorCode,
-  })
-  const found = response.topics.flatMap(({ name: topic, partitions }) =>
-    partitions.map(({ partitionIndex: partition, errorCode }) => ({ topic, partition, errorCode })),
+  const wanted = eachPartition(
+    Array.from(requested, ([topic, partitions]) => ({ topic, partitions })),
   )
-  const rejected = Array.from(requested, ([topic, partitions]) =>
-    Array.from(partitions, (partition) => ({ topic, partition, errorCode: response.errorCode })),
-  ).flat()
-  const whole = response.errorCode !== errors.NONE
-  const own = whole ? rejected : found
+  const own = await deleteGroupOffsets(client, groupId, wanted)
   pushAll(outcomes, own)
-  print(headline(groupId, own.find(({ errorCode }) => errorCode !== errors.NONE)?.errorCode))
+  print(headline(groupId, firstFailure(own)?.errorCode))
   print(outcomesText(outcomes))
 }
 

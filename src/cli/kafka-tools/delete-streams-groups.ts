@@ -2,11 +2,13 @@
 // internal topics.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { isStreamsTopic } from '../../../protocol/streams-topics.ts'
+import type { StreamsGroup } from '../../client/admin/describe-groups.ts'
 import { findGroup } from '../../client/admin/groups.ts'
 import { deleteTopics } from '../../client/admin/topics.ts'
 import type { Client } from '../../client/index.ts'
 import { failureToDelete } from './delete-consumer-groups.ts'
-import { type DescribedStreams, describeStreams } from './describe-streams-groups.ts'
+import { describeStreams } from './describe-streams-groups.ts'
 import { javaError } from './java-error.ts'
 
 export async function deleteStreamsGroups(
@@ -120,15 +122,14 @@ interface InternalTopics {
 }
 
 /** Returns the internal topics that Kafka Streams created for the application. */
-export function internalTopicsOf({ groupId, topology }: DescribedStreams): InternalTopics {
+export function internalTopicsOf({ groupId, topology }: StreamsGroup): InternalTopics {
   const subtopologies = topology?.subtopologies ?? []
   const inputs = new Set(subtopologies.flatMap(({ sourceTopics }) => sourceTopics))
   const found = subtopologies.flatMap((each) =>
     [...each.repartitionSourceTopics, ...each.stateChangelogTopics].map(({ name }) => name),
   )
   const all = [...new Set(found)].filter((name) => !inputs.has(name))
-  const isOwn = (name: string): boolean =>
-    name.startsWith(`${groupId}-`) && INTERNAL_NAME.test(name)
+  const isOwn = (name: string): boolean => name.startsWith(`${groupId}-`) && isStreamsTopic(name)
   const warning = all
     .filter((name) => !isOwn(name))
     .map(
@@ -138,11 +139,3 @@ export function internalTopicsOf({ groupId, topology }: DescribedStreams): Inter
     )
   return { names: all.filter(isOwn), warning: warning.join('') }
 }
-
-const INTERNAL_SUFFIXES = [
-  'changelog',
-  'repartition',
-  'subscription-(registration|response)-topic',
-  'KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\\d+-topic',
-]
-const INTERNAL_NAME = new RegExp(`-(${INTERNAL_SUFFIXES.join('|')})$`)

@@ -2,16 +2,17 @@
 // and consumer groups, in the same tables as Apache Kafka's tool.
 import {
   type Client,
-  committedOffsetsAndMetadata,
-  type OffsetAndMetadata,
   describeConsumerGroup,
   type DescribedMember,
-  LATEST,
-  topicOffsets,
   type TopicPartitions,
 } from '../../client/index.ts'
-import type { TopicPartition } from '../../client/topic-partition.ts'
+import {
+  eachPartition,
+  formatTopicPartition,
+  type TopicPartition,
+} from '../../client/topic-partition.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { groupProgress, offsetLag, type PartitionProgress } from '../../client/admin/lag.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 
 export type GroupView = 'offsets' | 'members' | 'state'
@@ -55,33 +56,24 @@ const REBALANCING: ReadonlySet<string> = new Set([
 ])
 
 async function offsetsText(client: Client, group: Group, isVerbose: boolean): Promise<string> {
-  const committed = await committedOffsetsAndMetadata(client, group.groupId)
   const readers = group.members
     .map(({ assigned, memberId, clientHost, clientId }) => {
       return { assigned, owner: [memberId, clientHost, clientId] }
     })
     .filter(({ assigned }) => countOf(assigned) > 0)
     .toSorted((one, other) => countOf(other.assigned) - countOf(one.assigned))
-  const taken = new Set(readers.flatMap(({ assigned }) => sortedPartitions(assigned).map(keyOf)))
-  const left = Array.from(committed, ([topic, partitions]) => ({
-    topic,
-    partitions: [...partitions.keys()].filter(
-      (partition) => !taken.has(keyOf({ topic, partition })),
-    ),
-  }))
-  const all = [...readers, { assigned: left, owner: [EMPTY_CELL, EMPTY_CELL, EMPTY_CELL] }]
-  const names = new Set(all.flatMap(({ assigned }) => assigned.map(({ topic }) => topic)))
-  const { topics } = await client.metadata([...names])
-  const ends = await topicOffsets(client, topics, LATEST)
-  const rows = all.flatMap(({ assigned, owner }) =>
-    sortedPartitions(assigned).map((place) => {
-      const { topic, partition } = place
-      const at = committed.get(topic)?.get(partition)
-      const end = ends.get(topic)?.get(partition)
-      const numbers = numbersOf(at, end)
-      const epoch = at === undefined || at.leaderEpoch < 0 ? EMPTY_CELL : String(at.leaderEpoch)
-      const shown = isVerbose ? [epoch, ...numbers] : numbers
-      return [group.groupId, topic, String(partition), ...shown, ...owner]
+  const assigned = readers.flatMap((reader) => reader.assigned)
+  const progress = await groupProgress(client, { group: group.groupId, type: group.type }, assigned)
+  const byKey = new Map(progress.map((one) => [formatTopicPartition(one), one]))
+  const taken = new Set(sortedPartitions(assigned).map(formatTopicPartition))
+  const left = progress.filter((one) => !taken.has(formatTopicPartition(one)))
+  const rows = [
+    ...readers.map((one) => ({ places: sortedPartitions(one.assigned), owner: one.owner })),
+    { places: left, owner: [EMPTY_CELL, EMPTY_CELL, EMPTY_CELL] },
+  ].flatMap(({ places, owner }) =>
+    places.map((place) => {
+      const numbers = numbersOf(byKey.get(formatTopicPartition(place))!).slice(isVerbose ? 0 : 1)
+      return [group.groupId, place.topic, String(place.partition), ...numbers, ...owner]
     }),
   )
   if (rows.length === 0) return ''
@@ -100,23 +92,17 @@ async function offsetsText(client: Client, group: Group, isVerbose: boolean): Pr
   return `\n${tableText(columns, rows)}`
 }
 
-function numbersOf(at: OffsetAndMetadata | undefined, end: number | undefined): string[] {
-  const offset = at === undefined || at.offset < 0 ? undefined : at.offset
-  const lag = offset === undefined || end === undefined ? undefined : end - offset
-  return [offset, end, lag].map((number) => String(number ?? EMPTY_CELL))
+/** Returns the leader epoch, the current offset, the end offset and the lag. */
+function numbersOf({ position, end }: PartitionProgress): string[] {
+  const { offset, leaderEpoch = -1 } = position ?? {}
+  const lag = offset === undefined || end === undefined ? undefined : offsetLag(offset, end)
+  const numbers = [leaderEpoch < 0 ? undefined : leaderEpoch, offset, end, lag]
+  return numbers.map((number) => String(number ?? EMPTY_CELL))
 }
 
 /** Lists the assigned partitions, sorted by topic and partition. */
 function sortedPartitions(assigned: readonly TopicPartitions[]): TopicPartition[] {
-  return assigned
-    .toSorted((one, other) => (one.topic < other.topic ? -1 : 1))
-    .flatMap(({ topic, partitions }) =>
-      partitions.toSorted((a, b) => a - b).map((partition) => ({ topic, partition })),
-    )
-}
-
-function keyOf({ topic, partition }: TopicPartition): string {
-  return `${topic}:${partition}`
+  return eachPartition(assigned.toSorted((one, other) => (one.topic < other.topic ? -1 : 1)))
 }
 
 function countOf(assigned: readonly TopicPartitions[]): number {

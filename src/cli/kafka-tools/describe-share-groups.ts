@@ -1,16 +1,15 @@
 // Implements kafka-share-groups --describe. It prints the offsets, members or state of share
 // groups, in the same tables as Apache Kafka's tool.
-import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
   type Client,
   coordinatorOf,
   type DescribedGroup,
-  describeGroups,
   DescribeGroupError,
 } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { sendToGroupCoordinator } from '../../client/connection/coordinator.ts'
+import { describeTypedGroup } from '../../client/admin/describe-groups.ts'
+import { describeShareGroupOffsets } from '../../client/admin/share-offsets.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 import type { ToolOptions } from './options.ts'
 
@@ -43,13 +42,10 @@ export async function describeShareGroupsText(
 
 /** Describes one share group. Rejects if the coordinator returns an error. */
 export async function describeShareGroup(client: Client, groupId: string): Promise<DescribedGroup> {
-  const [group] = await sendToGroupCoordinator(client, groupId, {
-    send: (to) => describeGroups(client, 'share', [groupId], to),
-    errorOf: ([one]) => one?.errorCode,
-  })
-  const { errorCode, errorMessage } = group!
+  const group = await describeTypedGroup(client, { group: groupId, type: 'share' })
+  const { errorCode, errorMessage } = group
   if (errorCode !== errors.NONE) throw new DescribeGroupError(errorCode, groupId, errorMessage)
-  return group!
+  return group
 }
 
 export interface ShareOffset {
@@ -67,12 +63,7 @@ export interface ShareOffset {
  * returns an error for the group.
  */
 export async function shareOffsets(client: Client, groupId: string): Promise<ShareOffset[]> {
-  const draft = { groups: [{ groupId, topics: null }] }
-  const { groups } = await sendToGroupCoordinator(client, groupId, {
-    send: (to) => client.send(DescribeShareGroupOffsets, draft, { to }),
-    errorOf: (response) => response.groups[0]?.errorCode,
-  })
-  const { errorCode, errorMessage, topics } = groups[0]!
+  const { errorCode, errorMessage, topics } = await describeShareGroupOffsets(client, groupId)
   if (errorCode !== errors.NONE) throw new DescribeGroupError(errorCode, groupId, errorMessage)
   return topics
     .toSorted((one, other) => (one.topicName < other.topicName ? -1 : 1))

@@ -1,32 +1,16 @@
 // Implements kafka-streams-groups --describe. It prints the lag, the members and their tasks, or
 // the group state, in the same tables as Apache Kafka's tool.
 import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
-import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
-import { errors } from '../../../protocol/errors.ts'
-import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import { sendToGroupCoordinator } from '../../client/connection/coordinator.ts'
-import {
-  type Client,
-  committedOffsetsAndMetadata,
-  coordinatorOf,
-  EARLIEST,
-  LATEST,
-  topicOffsets,
-} from '../../client/index.ts'
+import { describeStreamsGroup, type StreamsGroup } from '../../client/admin/describe-groups.ts'
+import { logBounds, offsetLag } from '../../client/admin/lag.ts'
+import { groupPositions } from '../../client/admin/positions.ts'
+import { type Client, coordinatorOf } from '../../client/index.ts'
 import { column, autoWidthColumn, tableText, maxTextWidth } from './columns.ts'
-import { BrokerError } from './java-error.ts'
-
-export type DescribedStreams = ResponseOf<typeof StreamsGroupDescribe>['groups'][number]
+import { checked } from './java-error.ts'
 
 /** Describes one streams group. Rejects if the coordinator returns an error. */
-export async function describeStreams(client: Client, groupId: string): Promise<DescribedStreams> {
-  const request = { groupIds: [groupId], includeAuthorizedOperations: false }
-  const [group] = await sendToGroupCoordinator(client, groupId, {
-    send: async (to) => (await client.send(StreamsGroupDescribe, request, { to })).groups,
-    errorOf: ([one]) => one?.errorCode,
-  })
-  if (group!.errorCode !== errors.NONE) throw new BrokerError(group!.errorCode, group!.errorMessage)
-  return group!
+export async function describeStreams(client: Client, groupId: string): Promise<StreamsGroup> {
+  return checked(await describeStreamsGroup(client, groupId))
 }
 
 interface ViewOptions {
@@ -49,11 +33,7 @@ export async function describeStreamsText(
   return what === 'members' ? membersText(group, isVerbose) : offsetsText(client, group, isVerbose)
 }
 
-async function stateText(
-  client: Client,
-  group: DescribedStreams,
-  isVerbose: boolean,
-): Promise<string> {
+async function stateText(client: Client, group: StreamsGroup, isVerbose: boolean): Promise<string> {
   const { groupId, groupState, groupEpoch, assignmentEpoch, members } = group
   const id = await coordinatorOf(client, groupId)
   const { brokers } = await client.metadata([])
@@ -70,9 +50,9 @@ async function stateText(
   return tableText(columns, [[groupId, coordinator, groupState, ...epochs, members.length]])
 }
 
-type Member = DescribedStreams['members'][number]
+type Member = StreamsGroup['members'][number]
 
-function membersText(group: DescribedStreams, isVerbose: boolean): string {
+function membersText(group: StreamsGroup, isVerbose: boolean): string {
   const { groupId, members, assignmentEpoch, topology } = group
   const lastColumns = [
     autoWidthColumn('PROCESS'),
@@ -137,20 +117,19 @@ function tasksText(tasks: Member['assignment'], prefix: string): string {
 /** Formats the offsets and lag of the partitions that the group's active tasks read. */
 async function offsetsText(
   client: Client,
-  group: DescribedStreams,
+  group: StreamsGroup,
   isVerbose: boolean,
 ): Promise<string> {
   const { groupId } = group
-  const committed = await committedOffsetsAndMetadata(client, groupId)
+  const committed = await groupPositions(client, { group: groupId, type: 'streams' })
   const read = partitionsReadBy(group)
   const topics = await Promise.all([...read.keys()].map((topic) => client.topic(topic)))
-  const starts = await topicOffsets(client, topics, EARLIEST)
-  const ends = await topicOffsets(client, topics, LATEST)
+  const { starts, ends } = await logBounds(client, topics)
   const rows = [...read].flatMap(([topic, partitions]) =>
     Array.from(partitions, (partition) => {
       const place = committed.get(topic)?.get(partition)
       const end = ends.get(topic)?.get(partition) ?? 0
-      const lag = end - (place?.offset ?? starts.get(topic)?.get(partition) ?? 0)
+      const lag = offsetLag(place?.offset ?? starts.get(topic)?.get(partition) ?? 0, end)
       return { topic, partition, place, end, lag }
     }),
   )
@@ -170,13 +149,13 @@ async function offsetsText(
   return tableText(
     [...columns, ...verbose.map((name) => column(name, 15))],
     sorted.map(({ topic, partition, place, end, lag }) => {
-      const epoch = place === undefined || place.leaderEpoch < 0 ? '-' : place.leaderEpoch
-      return [groupId, topic, partition, place?.offset ?? '-', epoch, end, lag]
+      const { offset = '-', leaderEpoch = -1 } = place ?? {}
+      return [groupId, topic, partition, offset, leaderEpoch < 0 ? '-' : leaderEpoch, end, lag]
     }),
   )
 }
 
-function partitionsReadBy({ topology, members }: DescribedStreams): Map<string, Set<number>> {
+function partitionsReadBy({ topology, members }: StreamsGroup): Map<string, Set<number>> {
   const read = new Map<string, Set<number>>()
   for (const { subtopologyId, partitions } of members.flatMap(
     (one) => one.assignment.activeTasks,

@@ -1,9 +1,6 @@
 // Implements kafka-features, which shows, upgrades and downgrades the feature levels of a cluster,
 // and maps releases to feature levels.
 import { KAFKA_RELEASE } from '../../../base/kafka-version.ts'
-import { CLIENT_SOFTWARE } from '../../../base/version.ts'
-import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
-import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { METADATA_VERSION } from '../../broker/controller/features.ts'
 import {
@@ -23,6 +20,7 @@ import {
   unknownRelease,
   versionMapping,
 } from '../shared/feature-levels.ts'
+import { describeFeatures, updateFeatures } from '../../client/admin/features.ts'
 import {
   actionOf,
   commandLineError,
@@ -67,10 +65,6 @@ export const featuresTool = {
     unsafe: ['flag', 'Downgrade or disable even if metadata may be lost'],
   },
 } as const satisfies ToolDeclaration
-
-const UPGRADE = 1
-const SAFE_DOWNGRADE = 2
-const UNSAFE_DOWNGRADE = 3
 
 export async function features(context: CommandContext, options: ToolOptions): Promise<number> {
   const action = actionOf(featuresTool, options)
@@ -147,23 +141,15 @@ async function describe(client: Client, options: ToolOptions): Promise<string> {
     const isKnown = brokers.some((broker) => broker.nodeId === nodeId)
     if (!isKnown) throw new ToolError(`Broker ${nodeId} is not in the cluster.`)
   }
-  const response = await client.send(
-    ApiVersions,
-    CLIENT_SOFTWARE,
-    nodeId === undefined ? {} : { to: nodeId },
-  )
-  const finalized = new Map(
-    response.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]),
-  )
-  const epoch = response.finalizedFeaturesEpoch < 0 ? '-' : `${response.finalizedFeaturesEpoch}`
-  return response.supportedFeatures
+  const { supported, levels, epoch } = await describeFeatures(client, nodeId)
+  return supported
     .toSorted((one, other) => (one.name < other.name ? -1 : 1))
     .map(({ name, minVersion, maxVersion }) => {
       const shown = (level: number): string => levelText(name, level).padEnd(15)
       return (
         `Feature: ${name.padEnd(40)}  SupportedMinVersion: ${shown(minVersion)}  ` +
         `SupportedMaxVersion: ${shown(maxVersion)}  ` +
-        `FinalizedVersionLevel: ${shown(finalized.get(name) ?? 0)}  Epoch: ${epoch}\n`
+        `FinalizedVersionLevel: ${shown(levels.get(name) ?? 0)}  Epoch: ${epoch < 0 ? '-' : epoch}\n`
       )
     })
     .join('')
@@ -199,14 +185,9 @@ async function update(context: CommandContext, client: Client, request: Update):
     throw new ToolError(`You must specify at least one feature to ${action}`)
   }
   const validateOnly = options.has('dry-run')
-  const lower = options.has('unsafe') ? UNSAFE_DOWNGRADE : SAFE_DOWNGRADE
-  const upgradeType = action === 'upgrade' ? UPGRADE : lower
-  const featureUpdates = [...levels].map(([feature, maxVersionLevel]) => ({
-    feature,
-    maxVersionLevel,
-    upgradeType,
-  }))
-  const response = await client.send(UpdateFeatures, { featureUpdates, validateOnly })
+  const lower = options.has('unsafe') ? 'unsafe downgrade' : 'safe downgrade'
+  const type = action === 'upgrade' ? action : lower
+  const response = await updateFeatures(client, levels, { type, validateOnly })
   const isDone = response.errorCode === errors.NONE
   const done = action === 'disable' ? 'disabled' : `${action}d`
   for (const [feature, level] of [...levels].sort(([one], [other]) => (one < other ? -1 : 1))) {

@@ -1,5 +1,6 @@
 // Formats errors as Apache Kafka's tools print them, with Java's exception names.
-import { errorName, defaultMessage } from '../../../protocol/errors.ts'
+import { defaultMessage, errorName, errors } from '../../../protocol/errors.ts'
+import type { AdminResult } from '../../client/admin/requests.ts'
 
 /** The classes in org.apache.kafka.common that cannot be derived from the error code's name. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
@@ -64,4 +65,10 @@ export class BrokerError extends JavaFailure {
     this.errorCode = errorCode
     this.reason = message ?? defaultMessage(errorCode)
   }
+}
+
+/** Returns the result, or throws BrokerError if it has an error code. */
+export function checked<Result extends AdminResult>(result: Result): Result {
+  if (result.errorCode === errors.NONE) return result
+  throw new BrokerError(result.errorCode, result.errorMessage)
 }

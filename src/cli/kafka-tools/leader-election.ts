@@ -1,8 +1,8 @@
 // Implements kafka-leader-election, which triggers a preferred or unclean leader election.
-import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { byTopic, type TopicPartition } from '../../client/topic-partition.ts'
+import { formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { ELECTION_TYPES, electLeaders } from '../../client/admin/partitions.ts'
 import { javaError } from './java-error.ts'
 import { partitionsOf } from './json-file.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
@@ -30,8 +30,6 @@ export const leaderElectionTool = {
   aliases: { 'admin.config': 'command-config' },
 } as const satisfies ToolDeclaration
 
-const TYPES: readonly string[] = ['preferred', 'unclean']
-
 const DEFAULT_TIMEOUT_MS = 30_000
 
 export async function leaderElection(
@@ -39,10 +37,11 @@ export async function leaderElection(
   options: ToolOptions,
 ): Promise<number> {
   const servers = serversOf(options, 'Missing required option(s): bootstrap-server')
-  const type = options.one('election-type')?.toLowerCase()
-  if (type === undefined) throw new ToolFailure('Missing required option(s): election-type')
-  if (!TYPES.includes(type)) {
-    throw new ToolFailure(`Invalid election type ${type}: expected ${TYPES.join(' or ')}`)
+  const given = options.one('election-type')?.toLowerCase()
+  if (given === undefined) throw new ToolFailure('Missing required option(s): election-type')
+  const type = ELECTION_TYPES.find((one) => one === given)
+  if (type === undefined) {
+    throw new ToolFailure(`Invalid election type ${given}: expected ${ELECTION_TYPES.join(' or ')}`)
   }
   const wanted = selectedPartitions(context, options)
   if (options.has('partition') && !options.has('topic')) {
@@ -53,19 +52,9 @@ export async function leaderElection(
   }
   const timeoutMs = apiTimeoutMs(context, DEFAULT_TIMEOUT_MS)
   return withToolClient(context, { servers, timeoutMs }, async (client) => {
-    const topicPartitions =
-      wanted === null
-        ? null
-        : Array.from(byTopic(wanted), ([topic, entries]) => ({
-            topic,
-            partitions: entries.map(({ partition }) => partition),
-          }))
-    const draft = { electionType: TYPES.indexOf(type), topicPartitions }
-    const response = await client.send(ElectLeaders, draft)
+    const response = await electLeaders(client, type, wanted)
     if (response.errorCode !== errors.NONE) throw new ToolError(javaError(response.errorCode, null))
-    const results = response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
-      partitionResult.map((one) => ({ ...one, name: `${topic}-${one.partitionId}` })),
-    )
+    const results = response.partitions.map((one) => ({ ...one, name: formatTopicPartition(one) }))
     const namesWith = (code: number): string =>
       results.flatMap(({ errorCode, name }) => (errorCode === code ? [name] : [])).join(', ')
     const elected = namesWith(errors.NONE)

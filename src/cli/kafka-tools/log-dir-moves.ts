@@ -1,13 +1,12 @@
 // The part of kafka-reassign-partitions that handles "log_dirs". It moves replicas between the log
 // directories of a broker and reports their progress.
 import { Backoff } from '../../../base/retry.ts'
-import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
-import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { endsWithPath, isSamePath, platformOfPath } from '../../../storage/fs/path.ts'
 import type { Client } from '../../client/index.ts'
 import type { TopicPartition } from '../../client/topic-partition.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { moveReplica, replicasOn } from '../../client/admin/log-dirs.ts'
 import { javaError } from './java-error.ts'
 import { ToolError } from './options.ts'
 
@@ -35,16 +34,10 @@ export async function describeReplicaDirs(
 ): Promise<LogDirLookup> {
   const places = new Map<string, ReturnType<LogDirLookup>>()
   for (const broker of new Set(brokers)) {
-    const response = await client
-      .send(DescribeLogDirs, { topics: null }, { to: broker })
-      .catch(() => undefined)
-    for (const { logDir, topics } of response?.results ?? []) {
-      for (const { name: topic, partitions } of topics) {
-        for (const { partitionIndex: partition, isFutureKey } of partitions) {
-          const name = nameOf({ topic, partition, broker })
-          places.set(name, { ...places.get(name), [isFutureKey ? 'future' : 'current']: logDir })
-        }
-      }
+    for (const replica of await replicasOn(client, broker).catch(() => [])) {
+      const name = nameOf({ ...replica, broker })
+      const place = replica.isFuture ? 'future' : 'current'
+      places.set(name, { ...places.get(name), [place]: replica.logDir })
     }
   }
   return (replica) => places.get(nameOf(replica)) ?? {}
@@ -82,9 +75,7 @@ export async function startMoves(
 
 /** Starts one move. Returns false if the broker does not have the replica yet. */
 async function startMove(client: Client, move: DirectoryMove): Promise<boolean> {
-  const dirs = [{ path: move.path, topics: [{ name: move.topic, partitions: [move.partition] }] }]
-  const { results } = await client.send(AlterReplicaLogDirs, { dirs }, { to: move.broker })
-  const errorCode = results[0]?.partitions[0]?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
+  const errorCode = await moveReplica(client, move.broker, move, move.path)
   if (errorCode === errors.NONE) return true
   if (errorCode === errors.REPLICA_NOT_AVAILABLE) return false
   const why = javaError(errorCode, null)

@@ -1,10 +1,10 @@
 // Implements kafka-log-dirs, which prints the size and log directory of each replica as JSON.
-import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { javaError } from './java-error.ts'
 import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
+import { describeLogDirs } from '../../client/admin/log-dirs.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { withToolClient } from './tool-client.ts'
 
@@ -53,21 +53,17 @@ async function directoriesOf(
   broker: number,
   wanted: readonly string[] | undefined,
 ) {
-  const { results } = await client.send(DescribeLogDirs, { topics: null }, { to: broker })
-  const directories = results.map(({ errorCode, logDir, topics }) => {
-    const replicas = topics
-      .filter(({ name }) => wanted?.includes(name) ?? true)
-      .flatMap(({ name, partitions }) => partitions.map((replica) => ({ name, ...replica })))
-    const partitions = inHashMapOrder(replicas, ({ name, partitionIndex }) =>
-      partitionHash(name, partitionIndex),
-    ).map(({ name, partitionIndex, partitionSize, offsetLag, isFutureKey }) => ({
-      partition: `${name}-${partitionIndex}`,
-      size: partitionSize,
-      offsetLag,
-      isFuture: isFutureKey,
-    }))
-    const error = errorCode === errors.NONE ? null : javaError(errorCode, null)
-    return { partitions, error, logDir }
-  })
+  const directories = (await describeLogDirs(client, broker)).map(
+    ({ errorCode, logDir, replicas }) => {
+      const shown = replicas.filter(({ topic }) => wanted?.includes(topic) ?? true)
+      const partitions = inHashMapOrder(shown, (one) =>
+        partitionHash(one.topic, one.partition),
+      ).map(({ topic, partition, size, offsetLag, isFuture }) => {
+        return { partition: `${topic}-${partition}`, size, offsetLag, isFuture }
+      })
+      const error = errorCode === errors.NONE ? null : javaError(errorCode, null)
+      return { partitions, error, logDir }
+    },
+  )
   return { broker, logDirs: directories }
 }

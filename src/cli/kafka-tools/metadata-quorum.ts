@@ -1,14 +1,12 @@
 // Implements kafka-metadata-quorum, which shows the leader, voters and replication lag of the
 // controller quorum, and adds or removes voters.
 import { ZERO_UUID } from '../../../base/uuid.ts'
-import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
-import { METADATA_LOG } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { describeQuorum, type Quorum, type QuorumState } from '../../client/admin/quorum.ts'
 import { BOOTSTRAP_OPTIONS } from './bootstrap-options.ts'
 import { addController, removeController } from './change-controllers.ts'
-import { describeCluster } from './cluster.ts'
+import { requestedCluster } from './cluster.ts'
 import { javaError } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
@@ -46,9 +44,7 @@ export const metadataQuorumTool = {
   aliases: { i: 'controller-id', d: 'controller-directory-id' },
 } as const satisfies ToolDeclaration
 
-type Quorum = ResponseOf<typeof DescribeQuorum>
-type State = Quorum['topics'][number]['partitions'][number]
-type Replica = State['currentVoters'][number]
+type Replica = QuorumState['currentVoters'][number]
 
 export async function metadataQuorum(
   context: CommandContext,
@@ -74,17 +70,16 @@ export async function metadataQuorum(
   }
   if (options.has('status')) options.ignore('human-readable', 'with --status')
   return withToolClient(context, requestedControllers(options), async (client) => {
-    const response = await client.send(DescribeQuorum, METADATA_LOG)
-    const state = response.topics[0]?.partitions[0]
-    const errorCode = response.errorCode || (state?.errorCode ?? errors.UNKNOWN_SERVER_ERROR)
+    const quorum = await describeQuorum(client)
+    const { errorCode, state } = quorum
     if (errorCode !== errors.NONE) throw new ToolError(javaError(errorCode, null))
     if (options.has('replication')) {
       const now = options.has('human-readable') ? context.clock.now() : undefined
       context.out(replicationText(state!, now))
       return 0
     }
-    const { clusterId } = await describeCluster(client, options)
-    context.out(statusText(clusterId, response, state!))
+    const { clusterId } = await requestedCluster(client, options)
+    context.out(statusText(clusterId, quorum, state!))
     return 0
   })
 }
@@ -98,7 +93,7 @@ function requestedControllers(options: ToolOptions): string {
   )
 }
 
-function statusText(clusterId: string, { nodes }: Quorum, state: State): string {
+function statusText(clusterId: string, { nodes }: Quorum, state: QuorumState): string {
   const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = state
   const leader = currentVoters.find(({ replicaId }) => replicaId === leaderId)
   const last = currentVoters.reduce((one, other) =>
@@ -133,7 +128,7 @@ function statusText(clusterId: string, { nodes }: Quorum, state: State): string 
 }
 
 /** Formats the replication table. If `now` is given, timestamps are shown relative to it. */
-function replicationText(state: State, now: number | undefined): string {
+function replicationText(state: QuorumState, now: number | undefined): string {
   const { leaderId, currentVoters, observers } = state
   const end = currentVoters.find(({ replicaId }) => replicaId === leaderId)?.logEndOffset ?? 0
   const timeOf = (time: number): string => {

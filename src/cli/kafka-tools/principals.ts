@@ -1,10 +1,6 @@
 // Parses and formats principals in the form that Apache Kafka's tools use, such as `User:alice`.
+import type { NamedPrincipal } from '../../client/admin/delegation-tokens.ts'
 import { type ToolOptions, ToolError } from './options.ts'
-
-export interface NamedPrincipal {
-  readonly principalType: string
-  readonly principalName: string
-}
 
 /**
  * Parses the principals that an option names. The name part may contain colons. Throws if a value

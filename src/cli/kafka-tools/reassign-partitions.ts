@@ -1,7 +1,5 @@
 // Implements kafka-reassign-partitions, which moves replicas to other brokers or log directories,
 // optionally with a throttle, and reports their progress.
-import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
-import { ListPartitionReassignments } from '../../../protocol/api/46-list-partition-reassignments.ts'
 import { RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { alterConfigs } from '../../client/admin/configs.ts'
@@ -9,7 +7,12 @@ import type { Client } from '../../client/index.ts'
 import { placeReplicas } from '../../broker/controller/placement.ts'
 import { byTopic, type TopicPartition } from '../../client/topic-partition.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { BOOTSTRAP_OPTIONS, bootstrapNodesOf, toController } from './bootstrap-options.ts'
+import {
+  alterReassignments,
+  listReassignments,
+  type Reassignment,
+} from '../../client/admin/partitions.ts'
+import { BOOTSTRAP_OPTIONS, bootstrapNodesOf } from './bootstrap-options.ts'
 import { javaError } from './java-error.ts'
 import { entriesOf, partitionsOf } from './json-file.ts'
 import { startMoves, type DirectoryMove, describeReplicaDirs, statesOf } from './log-dir-moves.ts'
@@ -290,48 +293,30 @@ async function checkOngoing({ client, options }: Call, moves: readonly Move[]): 
  */
 async function alter(
   client: Client,
-  moves: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
+  moves: readonly Reassignment[],
   allowReplicationFactorChange = true,
 ): Promise<void> {
-  const topics = Array.from(byTopic(moves), ([name, all]) => ({
-    name,
-    partitions: all.map(({ partition, replicas }) => {
-      return { partitionIndex: partition, replicas: replicas === null ? null : [...replicas] }
-    }),
-  }))
-  const response = await client.send(
-    AlterPartitionReassignments,
-    { topics, allowReplicationFactorChange },
-    await toController(client),
-  )
+  const response = await alterReassignments(client, moves, allowReplicationFactorChange)
   if (response.errorCode !== errors.NONE) {
     throw new ToolError(`Error: ${javaError(response.errorCode, response.errorMessage)}`)
   }
-  const failed = response.responses.flatMap(({ name, partitions }) =>
-    partitions
-      .filter(({ errorCode }) => errorCode !== errors.NONE)
-      .map(({ partitionIndex, errorCode, errorMessage }) => {
-        return `${name}-${partitionIndex}: ${errorMessage ?? javaError(errorCode, null)}`
-      }),
-  )
+  const failed = response.partitions
+    .filter(({ errorCode }) => errorCode !== errors.NONE)
+    .map(({ topic, partition, errorCode, errorMessage }) => {
+      return `${topic}-${partition}: ${errorMessage ?? javaError(errorCode, null)}`
+    })
   if (failed.length > 0) {
     throw new ToolError(`Error: Error reassigning partition(s):\n${failed.join('\n')}`)
   }
 }
 
 async function ongoingReassignments(client: Client) {
-  const response = await client.send(
-    ListPartitionReassignments,
-    { topics: null },
-    await toController(client),
-  )
+  const response = await listReassignments(client)
   if (response.errorCode !== errors.NONE) {
     throw new ToolError(`Error: ${javaError(response.errorCode, response.errorMessage)}`)
   }
-  return response.topics
-    .flatMap(({ name, partitions }) =>
-      partitions.map((one) => ({ name: `${name}-${one.partitionIndex}`, ...one })),
-    )
+  return response.reassignments
+    .map((one) => ({ name: `${one.topic}-${one.partition}`, ...one }))
     .sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 

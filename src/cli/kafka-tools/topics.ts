@@ -2,13 +2,13 @@
 // tool.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
-import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { describeTopicConfigs } from '../../client/admin/configs.ts'
-import { type Client, ClientError, type TopicMetadata } from '../../client/index.ts'
+import type { Client, TopicMetadata } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
+import { describePartitions } from '../../client/admin/partitions.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../client/admin/topics.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import {
@@ -361,24 +361,12 @@ async function eligibleLeaders(
   found: readonly TopicMetadata[],
 ): Promise<Map<string, string>> {
   const lines = new Map<string, string>()
-  const requested = found.map(({ name }) => ({ name: name! }))
-  let cursor: { topicName: string; partitionIndex: number } | null = null
-  while (requested.length > 0) {
-    let response
-    try {
-      response = await client.send(DescribeTopicPartitions, { topics: requested, cursor })
-    } catch (error) {
-      if (error instanceof ClientError && error.code === 'UNSUPPORTED_VERSION') return lines
-      throw error
-    }
-    for (const { name, partitions } of response.topics) {
-      for (const { partitionIndex, eligibleLeaderReplicas: elr, lastKnownElr } of partitions) {
-        const lists = [elr, lastKnownElr].map((ids) => ids?.join(',') ?? 'N/A')
-        lines.set(`${name}-${partitionIndex}`, `\tElr: ${lists[0]}\tLastKnownElr: ${lists[1]}`)
-      }
-    }
-    cursor = response.nextCursor
-    if (cursor === null) return lines
+  const names = found.map(({ name }) => name!)
+  for (const one of await describePartitions(client, names)) {
+    const lists = [one.eligibleLeaderReplicas, one.lastKnownElr].map(
+      (ids) => ids?.join(',') ?? 'N/A',
+    )
+    lines.set(`${one.topic}-${one.partition}`, `\tElr: ${lists[0]}\tLastKnownElr: ${lists[1]}`)
   }
   return lines
 }

@@ -1,13 +1,12 @@
 // Supports --zookeeper in the Kafka 3 layout, which `samsa kafka-home` and containers select.
 import { retry } from '../../../base/retry.ts'
-import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
-import { ENDPOINT_TYPE } from '../../../protocol/codes.ts'
 import { LAYOUT_VARIABLE, standInAddress } from '../../config/kafka-layout.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { bracketIpv6 } from '../shared/hints.ts'
 import { notice } from '../shared/notice.ts'
+import { describeCluster } from '../../client/admin/cluster.ts'
 import { type ToolDeclaration, ToolError, ToolFailure } from './options.ts'
 
 const TIMEOUT_MS = 30_000
@@ -53,13 +52,9 @@ export async function resolveZooKeeper(
 }
 
 async function findBrokers(context: CommandContext, address: string): Promise<string> {
-  const request = { includeClusterAuthorizedOperations: false, endpointType: ENDPOINT_TYPE.brokers }
-  const { brokers } = await withClient(
-    context,
-    address,
-    (client) => client.send(DescribeCluster, request),
-    { checksCluster: false },
-  ).catch((error: unknown) => {
+  const { brokers } = await withClient(context, address, (client) => describeCluster(client), {
+    checksCluster: false,
+  }).catch((error: unknown) => {
     if (!(error instanceof StartFailure)) throw error
     throw new ToolError(`No controller responds at ${address}. Run zookeeper-server-start.`)
   })

@@ -11,8 +11,8 @@ import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connectio
 import { defaultCluster } from '../shared/default-cluster.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { localAddress } from '../shared/hints.ts'
-import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { secondsToWait } from '../shared/option-values.ts'
+import { peekMetadata } from '../../client/admin/cluster.ts'
 
 /**
  * The image's health check sets this variable. The output then also names the request that
@@ -111,7 +111,7 @@ export async function ready(context: CommandContext, words: readonly string[]): 
 
 /** Throws StartFailure if fewer than `min` brokers are live. */
 async function requireBrokers(client: Client, servers: string, min: number): Promise<void> {
-  const count = (await client.send(Metadata, { topics: [] })).brokers.length
+  const count = (await peekMetadata(client, [])).brokers.length
   if (count === 0)
     throw new StartFailure(`The server at ${servers} is responding, but no broker is ready yet.`)
   if (count < min)

@@ -1,6 +1,6 @@
 // Waits for a cluster that is still starting, before a command sends its first request.
 import { retry } from '../../../base/retry.ts'
-import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { peekMetadata } from '../../client/admin/cluster.ts'
 import { type Client, ClientError } from '../../client/index.ts'
 import { PeerError } from '../../net/peer.ts'
 import { LoginInterrupted, TlsAlert } from '../../net/session.ts'
@@ -26,7 +26,7 @@ export function waitForBroker(client: Client, wait: BrokerWait): Promise<void> {
 async function probe(client: Client): Promise<void> {
   if (await client.isControllerBootstrap()) return
   // client.metadata() would send later requests to the advertised addresses, which may be wrong.
-  const { brokers } = await client.send(Metadata, { topics: [], allowAutoTopicCreation: false })
+  const { brokers } = await peekMetadata(client, [])
   if (brokers.length === 0) throw new ClientError('NO_BROKER', 'no broker has registered yet')
 }
 

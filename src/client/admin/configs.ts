@@ -1,6 +1,7 @@
 // Reads and changes the configuration of topics, brokers and other resources.
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { ListConfigResources } from '../../../protocol/api/74-list-config-resources.ts'
 import {
   CONFIG_OPERATION,
   CONFIG_SOURCE,
@@ -137,4 +138,10 @@ export function alterTopicConfigs(
 function nodeOf(resourceType: number, name: string): number | 'any' {
   const isNode = resourceType === RESOURCE_BROKER || resourceType === RESOURCE_BROKER_LOGGER
   return isNode && /^\d+$/.test(name) ? Number(name) : 'any'
+}
+
+/** Lists the resources of a type that have a configuration, such as groups. */
+export async function listConfigResources(client: Client, type: number) {
+  const response = await client.send(ListConfigResources, { resourceTypes: [type] })
+  return { ...response, names: response.configResources.map(({ resourceName }) => resourceName) }
 }

@@ -5,6 +5,7 @@ import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client, TopicMetadata } from '../client.ts'
 import { byTopic, formatTopicPartition, type TopicPartition } from '../topic-partition.ts'
+import { flatPartitions } from './requests.ts'
 
 /** In DeleteRecords, this offset stands for the high watermark. */
 const TO_HIGH_WATERMARK = -1
@@ -64,7 +65,7 @@ export async function emptyTopics(
 /** Sends one request to the leader `to`, and returns the results in the order of `deletions`. */
 export async function deleteRecordsAt(
   client: Client,
-  to: number,
+  to: number | 'any',
   deletions: readonly Deletion[],
 ): Promise<DeletionResult[]> {
   if (deletions.length === 0) return []
@@ -75,11 +76,9 @@ export async function deleteRecordsAt(
   }))
   const draft = { topics, timeoutMs: client.requestTimeoutMs }
   const response = await client.send(DeleteRecords, draft, { to })
-  const results = new Map<string, DeletionResult>()
-  for (const { name: topic, partitions } of response.topics) {
-    for (const result of partitions)
-      results.set(formatTopicPartition({ topic, partition: result.partitionIndex }), result)
-  }
+  const results = new Map(
+    flatPartitions(response.topics).map((one) => [formatTopicPartition(one), one]),
+  )
   const missing = { errorCode: errors.UNKNOWN_SERVER_ERROR, lowWatermark: -1 }
   return deletions.map((one) => results.get(formatTopicPartition(one)) ?? missing)
 }

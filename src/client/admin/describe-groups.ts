@@ -16,6 +16,16 @@ import { findGroup } from './groups.ts'
 
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 
+export interface TypedGroup {
+  readonly group: string
+  readonly type: GroupType
+}
+
+export interface CoordinatedGroup extends TypedGroup {
+  /** The node id of the coordinator. */
+  readonly node: number
+}
+
 export interface TopicPartitions {
   readonly topic: string
   /** The partition numbers, in ascending order. */
@@ -107,6 +117,30 @@ export async function describeGroups(
   }
 }
 
+/** Describes groups of any types, with one request for each type and coordinator. */
+export async function describeEachGroup(
+  client: Client,
+  groups: readonly CoordinatedGroup[],
+): Promise<Map<string, DescribedGroup>> {
+  const batches = Map.groupBy(groups, ({ type, node }) => `${type} ${node}`)
+  const found = Array.from(batches.values(), (batch) => {
+    const ids = batch.map(({ group }) => group)
+    return describeGroups(client, batch[0]!.type, ids, batch[0]!.node)
+  })
+  return new Map((await Promise.all(found)).flat().map((group) => [group.groupId, group]))
+}
+
+/** Asks the coordinator of a group whose type is known. The caller must check the error code. */
+export function describeTypedGroup(
+  client: Client,
+  { group, type }: TypedGroup,
+): Promise<DescribedGroup> {
+  return sendToGroupCoordinator(client, group, {
+    send: async (to) => (await describeGroups(client, type, [group], to))[0]!,
+    errorOf: ({ errorCode }) => errorCode,
+  })
+}
+
 /**
  * Describes a consumer group that uses either protocol. Like Java's admin client, it tries the
  * consumer protocol first and falls back to the classic one. Rejects with DescribeGroupError.
@@ -141,13 +175,19 @@ export async function describeGroup(
   const listing = await findGroup(client, groupId)
   if (listing === undefined) return undefined
   const type = groupTypeOf(listing.groupType)
-  const found = await sendToGroupCoordinator(client, groupId, {
-    send: async (to) => (await describeGroups(client, type, [groupId], to))[0]!,
-    errorOf: ({ errorCode }) => errorCode,
-  })
+  const found = await describeTypedGroup(client, { group: groupId, type })
   if (found.errorCode === errors.NONE) return found
   if (found.errorCode === errors.GROUP_ID_NOT_FOUND) return undefined
   throw new DescribeGroupError(found.errorCode, groupId, found.errorMessage)
+}
+
+/** Describes a streams group with its topology and tasks. The caller must check the error code. */
+export function describeStreamsGroup(client: Client, groupId: string): Promise<StreamsGroup> {
+  const request = { groupIds: [groupId], includeAuthorizedOperations: false }
+  return sendToGroupCoordinator(client, groupId, {
+    send: async (to) => (await client.send(StreamsGroupDescribe, request, { to })).groups[0]!,
+    errorOf: ({ errorCode }) => errorCode,
+  })
 }
 
 /**
@@ -289,7 +329,7 @@ function sorted(partitions: readonly number[]): number[] {
   return partitions.toSorted((one, other) => one - other)
 }
 
-type StreamsGroup = ResponseOf<typeof StreamsGroupDescribe>['groups'][number]
+export type StreamsGroup = ResponseOf<typeof StreamsGroupDescribe>['groups'][number]
 type Tasks = StreamsGroup['members'][number]['assignment']
 
 /**

@@ -1,14 +1,17 @@
-// Fetches and commits the offsets of a consumer group.
+// Fetches, commits and deletes the offsets of a consumer group.
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { EVICTION_PREVIEW, RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import type { RequestDraft, ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../client.ts'
 import { Coordinator, sendToGroupCoordinator } from '../connection/coordinator.ts'
 import { KafkaError } from '../errors.ts'
+import { byTopic, type TopicPartition } from '../topic-partition.ts'
+import { firstFailure, flatPartitions } from './requests.ts'
 
 /**
  * OffsetCommit versions. Version 9 adds the member epoch, and version 10 uses topic ids instead of
@@ -59,23 +62,13 @@ export async function committedOffsetsAndMetadata(
   groupId: string,
 ): Promise<Map<string, Map<number, OffsetAndMetadata>>> {
   const found = await sendToGroupCoordinator(client, groupId, {
-    send: (to) => fetchOffsets(client, to, { groupId, topics: null }),
+    send: async (to) => (await fetchOffsets(client, to, [groupId]))[0]!,
     errorOf: ({ errorCode }) => errorCode,
   })
   if (found.errorCode !== errors.NONE) {
     throw new KafkaError(found.errorCode, `Failed to fetch the offsets of group ${groupId}`)
   }
-  return new Map(
-    found.topics.map(({ name, partitions }) => [
-      name,
-      new Map(
-        partitions.map(({ partitionIndex, committedOffset, committedLeaderEpoch, metadata }) => [
-          partitionIndex,
-          { offset: committedOffset, leaderEpoch: committedLeaderEpoch, metadata: metadata ?? '' },
-        ]),
-      ),
-    ]),
-  )
+  return offsetsIn(found, true)
 }
 
 /**
@@ -90,36 +83,32 @@ export async function fetchStableOffsets(
 ): Promise<Map<string, Map<number, OffsetAndMetadata>>> {
   const topics = Array.from(wanted, ([name, partitionIndexes]) => ({ name, partitionIndexes }))
   const group = await coordinator.request({
-    send: (to) => fetchOffsets(client, to, { groupId, topics, requireStable: true }),
+    send: async (to) =>
+      (await fetchOffsets(client, to, [groupId], { topics, requireStable: true }))[0]!,
     errorOf: ({ errorCode }) => errorCode,
   })
-  const check = (errorCode: number): void => {
-    if (errorCode !== errors.NONE)
-      throw new KafkaError(errorCode, `Failed to fetch the offsets of group ${groupId}`)
-  }
-  check(group.errorCode)
-  const found = new Map<string, Map<number, OffsetAndMetadata>>()
-  for (const { name, partitions } of group.topics) {
-    const places = new Map<number, OffsetAndMetadata>()
-    found.set(name, places)
-    for (const committed of partitions) {
-      check(committed.errorCode)
-      const {
-        partitionIndex,
-        committedOffset: offset,
-        committedLeaderEpoch: leaderEpoch,
-      } = committed
-      const metadata = committed.metadata ?? ''
-      if (offset >= 0) places.set(partitionIndex, { offset, leaderEpoch, metadata })
-    }
+  const failed = firstFailure([group, ...flatPartitions(group.topics)])
+  if (failed === undefined) return offsetsIn(group)
+  throw new KafkaError(failed.errorCode, `Failed to fetch the offsets of group ${groupId}`)
+}
+
+/** Indexes a response by topic and partition. A negative offset means that the group has none. */
+export function offsetsIn(
+  { topics }: FetchedOffsets,
+  keepsNegative = false,
+): Map<string, Map<number, OffsetAndMetadata>> {
+  const found = new Map(topics.map(({ name }) => [name, new Map<number, OffsetAndMetadata>()]))
+  for (const { topic, partition, ...one } of flatPartitions(topics)) {
+    const { committedOffset: offset, committedLeaderEpoch: leaderEpoch, metadata } = one
+    if (offset >= 0 || keepsNegative)
+      found.get(topic)!.set(partition, { offset, leaderEpoch, metadata: metadata ?? '' })
   }
   return found
 }
 
 interface OffsetQuery {
-  readonly groupId: string
-  /** The partitions to query, or null for all topics. */
-  readonly topics:
+  /** The partitions to query. Default: those of all topics. */
+  readonly topics?:
     | readonly { readonly name: string; readonly partitionIndexes: readonly number[] }[]
     | null
   /**
@@ -129,24 +118,48 @@ interface OffsetQuery {
   readonly requireStable?: boolean
 }
 
+type FetchedOffsets = Pick<ResponseOf<typeof OffsetFetch>, 'errorCode' | 'topics'> & {
+  readonly groupId: string
+}
+
 /**
- * Sends one OffsetFetch for one group, in the format of the negotiated version. The caller must
- * check the error codes in the result.
+ * Fetches the offsets of groups that broker `to` coordinates, in one request if the broker supports
+ * that. The caller must check the error codes in the results.
  */
-async function fetchOffsets(
+export async function fetchOffsets(
   client: Client,
   to: number,
-  { groupId, topics, requireStable: wantsStable = false }: OffsetQuery,
-): Promise<Pick<ResponseOf<typeof OffsetFetch>, 'errorCode' | 'topics'>> {
+  groupIds: readonly string[],
+  { topics = null, requireStable: wantsStable = false }: OffsetQuery = {},
+): Promise<readonly FetchedOffsets[]> {
   const link = await client.link(to)
   const version = link.version(OffsetFetch) ?? 0
   const requireStable = wantsStable && version >= REQUIRE_STABLE_VERSION
-  const draft =
-    version >= BATCHED_GROUPS_VERSION
-      ? { groups: [{ groupId, topics }], requireStable }
-      : { groupId, topics, requireStable }
-  const response = await link.call({ api: OffsetFetch, draft, maxVersion: BATCHED_GROUPS_VERSION })
-  return response.groups[0] ?? response
+  const send = (draft: RequestDraft<typeof OffsetFetch>) =>
+    link.call({ api: OffsetFetch, draft, maxVersion: BATCHED_GROUPS_VERSION })
+  const groups = groupIds.map((groupId) => ({ groupId, topics }))
+  if (version >= BATCHED_GROUPS_VERSION) return (await send({ groups, requireStable })).groups
+  const results = []
+  for (const group of groups)
+    results.push({ ...(await send({ ...group, requireStable })), groupId: group.groupId })
+  return results
+}
+
+/** Returns the result of each partition, which is the group's error code if it has one. */
+export async function deleteGroupOffsets(
+  client: Client,
+  groupId: string,
+  wanted: readonly TopicPartition[],
+): Promise<(TopicPartition & { readonly errorCode: number })[]> {
+  const topics = Array.from(byTopic(wanted), ([name, all]) => {
+    return { name, partitions: all.map(({ partition }) => ({ partitionIndex: partition })) }
+  })
+  const response = await sendToGroupCoordinator(client, groupId, {
+    send: (to) => client.send(OffsetDelete, { groupId, topics }, { to }),
+    errorOf: ({ errorCode }) => errorCode,
+  })
+  if (response.errorCode === errors.NONE) return flatPartitions(response.topics)
+  return wanted.map((one) => ({ ...one, errorCode: response.errorCode }))
 }
 
 export interface ConsumerGroupMetadata {

@@ -4,6 +4,7 @@ import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Client } from '../client.ts'
 import { KafkaError } from '../errors.ts'
+import type { TopicPartition } from '../topic-partition.ts'
 
 /** The result of an admin request for one topic or group. */
 export interface AdminResult {
@@ -76,4 +77,24 @@ export async function sendToController<
   } while (left.length > 0 && (await backoff.wait()))
   for (const { name } of topics) client.invalidateTopic(name)
   return [...results.values()]
+}
+
+/** Any broker forwards a request to the active controller, but another controller does not. */
+export async function toController(client: Client): Promise<{ to: 'controller' | 'any' }> {
+  return { to: (await client.isControllerBootstrap()) ? 'controller' : 'any' }
+}
+
+export function firstFailure<Result extends { readonly errorCode: number }>(
+  results: readonly Result[],
+): Result | undefined {
+  return results.find(({ errorCode }) => errorCode !== errors.NONE)
+}
+
+/** Lists the partitions of a response's topics, each with its topic and number. */
+export function flatPartitions<Partition extends { readonly partitionIndex: number }>(
+  topics: readonly { readonly name: string | null; readonly partitions: readonly Partition[] }[],
+): (Partition & TopicPartition)[] {
+  return topics.flatMap(({ name, partitions }) =>
+    partitions.map((one) => ({ ...one, topic: name ?? '', partition: one.partitionIndex })),
+  )
 }

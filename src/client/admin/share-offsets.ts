@@ -1,16 +1,19 @@
-// Reads and resets the offsets of share groups. Their members acknowledge records individually, so
-// instead of a committed offset each partition has a start offset, before which all records are
-// finished.
+// Reads, resets and deletes the offsets of share groups. Their members acknowledge records
+// individually, so instead of a committed offset each partition has a start offset, before which
+// all records are finished.
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-group-offsets.ts'
+import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../client.ts'
 import { sendToGroupCoordinator } from '../connection/coordinator.ts'
 import { KafkaError } from '../errors.ts'
 import type { GroupOffsets } from './group-offsets.ts'
 
 export interface SharePartitionOffset {
-  readonly start: number
+  /** The start offset. */
+  readonly offset: number
   /**
    * The number of records that are not yet acknowledged or archived, or null if the broker does not
    * report it.
@@ -27,8 +30,7 @@ export async function listShareGroupOffsets(
   groupIds: readonly string[],
   to: number,
 ): Promise<Map<string, Map<string, Map<number, SharePartitionOffset>>>> {
-  const requested = groupIds.map((groupId) => ({ groupId, topics: null }))
-  const { groups } = await client.send(DescribeShareGroupOffsets, { groups: requested }, { to })
+  const groups = await sendDescribe(client, groupIds, to)
   return new Map(
     groups
       .filter(({ errorCode }) => errorCode === errors.NONE)
@@ -37,6 +39,19 @@ export async function listShareGroupOffsets(
         new Map(topics.map(({ topicName, partitions }) => [topicName, offsetsIn(partitions)])),
       ]),
   )
+}
+
+/** Returns the coordinator's response for one group. The caller must check its error codes. */
+export function describeShareGroupOffsets(client: Client, groupId: string) {
+  return sendToGroupCoordinator(client, groupId, {
+    send: async (to) => (await sendDescribe(client, [groupId], to))[0]!,
+    errorOf: ({ errorCode }) => errorCode,
+  })
+}
+
+async function sendDescribe(client: Client, groupIds: readonly string[], to: number) {
+  const groups = groupIds.map((groupId) => ({ groupId, topics: null }))
+  return (await client.send(DescribeShareGroupOffsets, { groups }, { to })).groups
 }
 
 interface DescribedPartition {
@@ -52,7 +67,7 @@ function offsetsIn(partitions: readonly DescribedPartition[]): Map<number, Share
   })
   return new Map(
     known.map(({ partitionIndex, startOffset, lag }) => {
-      return [partitionIndex, { start: startOffset, lag: lag < 0 ? null : lag }]
+      return [partitionIndex, { offset: startOffset, lag: lag < 0 ? null : lag }]
     }),
   )
 }
@@ -86,12 +101,24 @@ export async function alterShareGroupOffsets(
   )
 }
 
+export function deleteShareGroupOffsets(
+  client: Client,
+  groupId: string,
+  names: readonly string[],
+): Promise<ResponseOf<typeof DeleteShareGroupOffsets>> {
+  const topics = names.map((topicName) => ({ topicName }))
+  return sendToGroupCoordinator(client, groupId, {
+    send: (to) => client.send(DeleteShareGroupOffsets, { groupId, topics }, { to }),
+    errorOf: ({ errorCode }) => errorCode,
+  })
+}
+
 /**
  * Returns a warning if records after the start offset of a share group are finished. The broker
  * does not say which ones, so a shift that skipped them by their count could skip unfinished ones.
  */
 export function shiftWarning(
-  { start, lag }: SharePartitionOffset,
+  { offset: start, lag }: SharePartitionOffset,
   end: number,
   by: number,
 ): string | undefined {

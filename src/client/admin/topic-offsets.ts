@@ -60,7 +60,7 @@ export async function topicOffsets(
 
 export interface OffsetsQuery {
   /** The leader of the partitions. */
-  readonly to: number
+  readonly to: number | 'any'
   readonly place: number | typeof LAST_STABLE
   readonly name: string
   readonly partitions: readonly number[]

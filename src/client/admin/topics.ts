@@ -3,8 +3,10 @@ import { ZERO_UUID } from '../../../base/uuid.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { Client } from '../client.ts'
-import { ClientError } from '../errors.ts'
+import { ClientError, KafkaError } from '../errors.ts'
 import { sendToController, type TopicResult } from './requests.ts'
 
 /** The first version of CreateTopics that accepts -1 for the broker's defaults. */
@@ -22,7 +24,7 @@ export interface NewTopic {
     readonly partitionIndex: number
     readonly brokerIds: readonly number[]
   }[]
-  readonly configs?: readonly { readonly name: string; readonly value: string }[]
+  readonly configs?: readonly { readonly name: string; readonly value: string | null }[]
 }
 
 /**
@@ -33,7 +35,7 @@ export function createTopics(
   client: Client,
   wanted: readonly NewTopic[],
   { validateOnly = false } = {},
-): Promise<readonly (TopicResult & { readonly numPartitions: number })[]> {
+): Promise<readonly ResponseOf<typeof CreateTopics>['topics'][number][]> {
   const defaults = { numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }
   const all = wanted.map((topic) => ({ ...defaults, ...topic }))
   return sendToController(client, all, async (to, topics) => {
@@ -55,6 +57,42 @@ export function createTopics(
     }
     return (await link.call({ api: CreateTopics, draft })).topics
   })
+}
+
+/**
+ * Creates the topics that do not exist yet, and returns their names. Rejects with KafkaError if
+ * one cannot be created, or if it exists and `mayExist` is false.
+ */
+export async function ensureTopics(
+  client: Client,
+  topics: readonly NewTopic[],
+  { mayExist = true } = {},
+): Promise<string[]> {
+  if (topics.length === 0) return []
+  return (await createTopics(client, topics)).flatMap(({ name, errorCode, errorMessage }) => {
+    if (errorCode === errors.NONE) return name
+    if (mayExist && errorCode === errors.TOPIC_ALREADY_EXISTS) return []
+    throw new KafkaError(
+      errorCode,
+      `create topic ${name}${errorMessage ? ` (${errorMessage})` : ''}`,
+    )
+  })
+}
+
+/** Converts settings to the `configs` of a new topic. */
+export function configsOf(
+  settings: Readonly<Record<string, string>>,
+): NonNullable<NewTopic['configs']> {
+  return Object.entries(settings).map(([name, value]) => ({ name, value }))
+}
+
+/** Deletes those of the topics that exist. Rejects with KafkaError if one cannot be deleted. */
+export async function removeTopics(client: Client, names: readonly string[]): Promise<void> {
+  if (names.length === 0) return
+  for (const { name, errorCode } of await deleteTopics(client, names)) {
+    if (errorCode !== errors.NONE && errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION)
+      throw new KafkaError(errorCode, `Failed to delete topic ${name}`)
+  }
 }
 
 export function deleteTopics(

@@ -1,5 +1,6 @@
 // Lists, describes and aborts transactions.
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
+import { DescribeProducers } from '../../../protocol/api/61-describe-producers.ts'
 import { DescribeTransactions } from '../../../protocol/api/65-describe-transactions.ts'
 import { ListTransactions } from '../../../protocol/api/66-list-transactions.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -7,7 +8,8 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { Client } from '../client.ts'
 import { Coordinator } from '../connection/coordinator.ts'
 import { KafkaError } from '../errors.ts'
-import { type Completeness, sendToAllNodes } from './requests.ts'
+import { eachPartition, formatTopicPartition, numbersByTopic } from '../topic-partition.ts'
+import { type Completeness, flatPartitions, sendToAllNodes } from './requests.ts'
 
 export type DescribedTransaction = ResponseOf<
   typeof DescribeTransactions
@@ -64,10 +66,63 @@ export async function abortTransaction(
   client: Client,
   { transactionalId, transactionTimeoutMs }: DescribedTransaction,
 ): Promise<number> {
-  const { errorCode } = await new Coordinator(client, 'transaction', transactionalId).request({
-    send: (to) => client.send(InitProducerId, { transactionalId, transactionTimeoutMs }, { to }),
-    errorOf: (response) => response.errorCode,
-  })
+  const errorCode = await initProducer(client, { transactionalId, transactionTimeoutMs })
   // Apache Kafka returns CONCURRENT_TRANSACTIONS while it is still writing the abort markers.
   return errorCode === errors.CONCURRENT_TRANSACTIONS ? errors.NONE : errorCode
+}
+
+/** Fences the producer with this id, and waits until its open transaction is aborted. */
+export async function fenceProducer(
+  client: Client,
+  transactionalId: string,
+  transactionTimeoutMs: number,
+): Promise<void> {
+  const retries = [errors.CONCURRENT_TRANSACTIONS]
+  const errorCode = await initProducer(client, { transactionalId, transactionTimeoutMs }, retries)
+  if (errorCode === errors.NONE) return
+  throw new KafkaError(errorCode, `InitProducerId failed for transactional id ${transactionalId}`)
+}
+
+async function initProducer(
+  client: Client,
+  draft: { readonly transactionalId: string; readonly transactionTimeoutMs: number },
+  retries: readonly number[] = [],
+): Promise<number> {
+  const response = await new Coordinator(client, 'transaction', draft.transactionalId).request({
+    send: (to) => client.send(InitProducerId, draft, { to }),
+    errorOf: ({ errorCode }) => errorCode,
+    retries,
+  })
+  return response.errorCode
+}
+
+/**
+ * Returns the first offset of each open transaction in these partitions, keyed by
+ * `TOPIC PARTITION PRODUCER_ID`. Partitions whose leader does not respond are omitted.
+ */
+export async function transactionStarts(
+  client: Client,
+  wanted: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
+): Promise<ReadonlyMap<string, number>> {
+  const starts = new Map<string, number>()
+  if (wanted.length === 0) return starts
+  const keys = new Set(eachPartition(wanted).map(formatTopicPartition))
+  const metadata = await client.metadata([...new Set(wanted.map(({ topic }) => topic))])
+  const led = flatPartitions(metadata.topics).filter(
+    (one) => one.leaderId >= 0 && keys.has(formatTopicPartition(one)),
+  )
+  const byLeader = Map.groupBy(led, ({ leaderId }) => leaderId)
+  const responses = Array.from(byLeader, ([to, all]) => {
+    const topics = Array.from(numbersByTopic(all), ([name, partitionIndexes]) => ({
+      name,
+      partitionIndexes,
+    }))
+    return client.send(DescribeProducers, { topics }, { to }).catch(() => undefined)
+  })
+  const described = (await Promise.all(responses)).flatMap((response) => response?.topics ?? [])
+  for (const { topic, partition, activeProducers } of flatPartitions(described)) {
+    for (const { producerId, currentTxnStartOffset: offset } of activeProducers)
+      if (offset >= 0) starts.set(`${topic} ${partition} ${producerId}`, offset)
+  }
+  return starts
 }

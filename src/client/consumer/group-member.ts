@@ -295,11 +295,17 @@ export class GroupMember {
 export async function leaveGroup(
   client: Client,
   to: number,
-  { groupId, memberId }: { readonly groupId: string; readonly memberId: string },
+  {
+    groupId,
+    memberId,
+    instanceId: groupInstanceId = null,
+  }: { readonly groupId: string; readonly memberId: string; readonly instanceId?: string | null },
 ): Promise<void> {
   const link = await client.link(to)
   const takesMany = (link.version(LeaveGroup) ?? 0) >= BATCHED_LEAVE_VERSION
-  const draft = takesMany ? { groupId, members: [{ memberId }] } : { groupId, memberId }
+  const draft = takesMany
+    ? { groupId, members: [{ memberId, groupInstanceId }] }
+    : { groupId, memberId }
   await link.call({ api: LeaveGroup, draft })
 }
 

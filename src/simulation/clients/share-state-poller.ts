@@ -48,8 +48,8 @@ export class ShareStatePoller {
     const { client, group, topic, ledger } = this.#options
     const found = await listShareGroupOffsets(client, [group], await coordinatorOf(client, group))
     this.places = found.get(group)?.get(topic) ?? new Map()
-    for (const [partition, { start, lag }] of this.places) {
-      ledger.written(partition, { startOffset: start, stateBatches: [] })
+    for (const [partition, { offset, lag }] of this.places) {
+      ledger.written(partition, { startOffset: offset, stateBatches: [] })
       if (this.isThorough && lag === 0) await this.#read(partition)
     }
   }

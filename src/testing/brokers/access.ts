@@ -1,10 +1,7 @@
 // TLS and SASL for the brokers of a test: the configuration of their client listener, and the
 // matching settings for kafkajs, librdkafka and Java clients.
 import { systemRandom } from '../../../base/random.ts'
-import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
-import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
-import { KafkaError } from '../../client/errors.ts'
 import { placeholderProblem } from '../../config/placeholder.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import { type KafkaJsSasl, kafkaJsSasl } from '../../security/kafkajs-sasl.ts'
@@ -44,8 +41,6 @@ export interface ClientSettings {
 
 export const CLIENTS = 'CLIENTS'
 const MODULES = 'org.apache.kafka.common.security.'
-const ITERATIONS = 4096
-const SALT_BYTES = 16
 
 /**
  * The host names in the brokers' certificate, including the one that containers use for the host.
@@ -177,21 +172,8 @@ export async function upsertUsers(
   mechanism: Exclude<LoginMechanism, 'PLAIN'>,
   users: readonly (readonly [name: string, password: string])[],
 ): Promise<void> {
-  const { saltedPassword, SCRAM_TYPES } = await import('../../security/scram.ts')
-  const random = systemRandom()
-  const upsertions = users.map(([name, password]) => {
-    const salt = random.bytes(SALT_BYTES)
-    return {
-      name,
-      mechanism: SCRAM_TYPES[mechanism],
-      iterations: ITERATIONS,
-      salt,
-      saltedPassword: saltedPassword(mechanism, password, salt, ITERATIONS),
-    }
-  })
-  const { results } = await client.send(AlterUserScramCredentials, { deletions: [], upsertions })
-  const failed = results.find(({ errorCode }) => errorCode !== errors.NONE)
-  if (failed !== undefined) throw new KafkaError(failed.errorCode, `add the user ${failed.user}`)
+  const { setPasswords } = await import('../../client/admin/users.ts')
+  await setPasswords(client, systemRandom(), mechanism, users)
 }
 
 /**

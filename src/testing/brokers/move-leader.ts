@@ -1,14 +1,12 @@
 // Moves the leadership of a partition as an administrator would: it makes the target the preferred
 // replica, then runs a preferred leader election.
 import { Backoff } from '../../../base/retry.ts'
-import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
-import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
+import { alterReassignments, electLeaders } from '../../client/admin/partitions.ts'
 
-const PREFERRED = 0
 const TIMEOUT_MS = 30_000
 
 interface Move {
@@ -33,12 +31,8 @@ export async function moveLeader(client: Client, { topic, partition, to }: Move)
     )
   }
   const replicas = [to, ...replicaNodes.filter((id) => id !== to)]
-  const partitions = [{ partitionIndex: partition, replicas }]
-  const ordered = await client.send(AlterPartitionReassignments, {
-    topics: [{ name: topic, partitions }],
-    timeoutMs: TIMEOUT_MS,
-  })
-  check(ordered.errorCode || ordered.responses[0]!.partitions[0]!.errorCode, topic, partition)
+  const ordered = await alterReassignments(client, [{ topic, partition, replicas }])
+  check(ordered.errorCode || ordered.partitions[0]!.errorCode, topic, partition)
   check(await elect(client, { topic, partition, to }), topic, partition)
   client.invalidateTopic(topic)
 }
@@ -48,13 +42,10 @@ export async function moveLeader(client: Client, { topic, partition, to }: Move)
  * just started is not in the ISR yet.
  */
 async function elect(client: Client, { topic, partition, to }: Move): Promise<number> {
-  const topicPartitions = [{ topic, partitions: [partition] }]
-  const draft = { electionType: PREFERRED, topicPartitions, timeoutMs: TIMEOUT_MS }
   const backoff = new Backoff(client.clock, { timeoutMs: TIMEOUT_MS, initialMs: 10, maxMs: 100 })
   for (;;) {
-    const response = await client.send(ElectLeaders, draft)
-    const result = response.replicaElectionResults[0]?.partitionResult[0]
-    const errorCode = response.errorCode || (result?.errorCode ?? errors.NONE)
+    const response = await electLeaders(client, 'preferred', [{ topic, partition }])
+    const errorCode = response.errorCode || (response.partitions[0]?.errorCode ?? errors.NONE)
     if (errorCode !== errors.PREFERRED_LEADER_NOT_AVAILABLE) return errorCode
     const isRunning = (await client.metadata([])).brokers.some(({ nodeId }) => nodeId === to)
     if (!isRunning || !(await backoff.wait())) return errorCode

@@ -2,6 +2,7 @@
 // reads the logs directly, because a request of the fixture could change findings.
 import { maxOf } from '../../../base/arrays.ts'
 import { getOrCreate } from '../../../base/maps.ts'
+import { isChangelogTopic } from '../../../protocol/streams-topics.ts'
 import { FIXTURE_CLIENT_ID, isInternalClient } from '../../telemetry/own-clients.ts'
 import type { Journal, LogOf, Write } from '../clients/journal.ts'
 import type { JsonOf } from '../schemas/schema-decoder.ts'
@@ -146,11 +147,11 @@ export function isIdle({ writes }: Survey, { topics, exit }: Consumer): boolean 
 
 /** Kafka Streams names a changelog GROUP-STORE-changelog, and does not subscribe to it. */
 function isStreamsChangelog({ subscriptions, tracker }: Journal, topic: string): boolean {
-  if (!topic.endsWith('-changelog')) return false
+  if (!isChangelogTopic(topic)) return false
   if ([...subscriptions.values()].some(({ topics }) => topics.includes(topic))) return false
   const groupsOfMembers = Array.from(tracker.members.byId.values(), ({ group }) => group)
   const groups = [...groupsOfMembers, ...subscriptions.keys()]
-  return groups.some((group) => topic.startsWith(`${group}-`) && topic !== `${group}-changelog`)
+  return groups.some((group) => isChangelogTopic(topic, group) && topic !== `${group}-changelog`)
 }
 
 /** Keeps one write for each offset, because an idempotent retry gets that of the original. */

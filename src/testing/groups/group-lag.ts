@@ -9,23 +9,20 @@ import {
   describeGroup,
   describeGroups,
 } from '../../client/admin/describe-groups.ts'
-import { committedOffsets } from '../../client/admin/group-offsets.ts'
-import { listShareGroupOffsets } from '../../client/admin/share-offsets.ts'
+import { type GroupPosition, groupPositions } from '../../client/admin/positions.ts'
 import { countReadable, type UnreadRange } from '../../client/admin/readable-records.ts'
 import { mapInBatches } from '../../client/admin/topic-batches.ts'
-import { formatTopicPartition } from '../../client/topic-partition.ts'
+import {
+  eachPartition,
+  formatTopicPartition,
+  type TopicPartition,
+} from '../../client/topic-partition.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
-import { coordinatorOf } from '../../client/connection/coordinator.ts'
 import type { ConsumerPositions } from '../clients/consumer-positions.ts'
 import type { GroupMembers } from '../clients/group-members.ts'
 import type { KafkaRecord } from '../records/record.ts'
 import type { SchemaDecoder } from '../schemas/schema-decoder.ts'
 import type { ShareReaders } from '../clients/share-readers.ts'
-
-interface TopicPartition {
-  readonly topic: string
-  readonly partition: number
-}
 
 export interface PartitionLag extends TopicPartition, UnreadRange {
   /**
@@ -86,7 +83,7 @@ export async function progressOf(
   const found = classic!.errorCode === errors.NONE ? classic : await describeGroup(client, group)
   if (found === undefined || REBALANCING_STATES.has(found.state)) return undefined
   if (found.type === 'share') return progressOfShareGroup(source, found, precision)
-  const committed = await committedOffsets(client, group)
+  const committed = await groupPositions(client, { group, type: found.type })
   if (found.state === 'Dead' && committed.size === 0) return undefined
   const { members } = found
   // Include subscribed topics without commits, so that they count even after the members have left.
@@ -153,12 +150,8 @@ export function totalOf(lags: readonly PartitionLag[]): number {
   return lags.reduce((sum, { lag }) => sum + lag, 0)
 }
 
-function assignedTo({ members }: Pick<DescribedGroup, 'members'>): TopicPartition[] {
-  return members.flatMap(({ assigned }) =>
-    assigned.flatMap(({ topic, partitions }) =>
-      partitions.map((partition) => ({ topic, partition })),
-    ),
-  )
+function assignedTo({ members }: DescribedGroup): TopicPartition[] {
+  return members.flatMap(({ assigned }) => eachPartition(assigned))
 }
 
 interface Bounds {
@@ -210,11 +203,11 @@ async function boundsOf(requests: TopicRequests, topic: string): Promise<Bounds 
 function offsetLags(
   topic: string,
   bounds: Bounds,
-  offsets: ReadonlyMap<number, number> | undefined,
+  positions: ReadonlyMap<number, GroupPosition> | undefined,
   fetchesOf: (partition: number) => ReturnType<GroupMembers['candidatesOf']>,
 ): PartitionLag[] {
   return Array.from(bounds.ends, ([partition, end]) => {
-    const offset = offsets?.get(partition) ?? -1
+    const offset = positions?.get(partition)?.offset ?? -1
     // A commit beyond the end offset refers to records that a reset has removed.
     const committed = offset >= 0 && offset <= end ? offset : null
     const from = Math.max(committed ?? 0, bounds.starts.get(partition)!)
@@ -274,10 +267,9 @@ async function progressOfShareGroup(
   const { client } = source
   const seen = source.seen.shares
   const { groupId, members } = found
-  const coordinator = await coordinatorOf(client, groupId)
-  const written = (await listShareGroupOffsets(client, [groupId], coordinator)).get(groupId)
+  const written = await groupPositions(client, { group: groupId, type: 'share' })
   const assigned = assignedTo(found)
-  const topics = new Set([...(written?.keys() ?? []), ...assigned.map(({ topic }) => topic)])
+  const topics = new Set([...written.keys(), ...assigned.map(({ topic }) => topic)])
   const ids = new Map<string, Uuid>()
   const lagOf = (topic: string, { metadata, starts, ends }: Bounds): Promise<PartitionLag[]> => {
     const { topicId } = metadata
@@ -285,9 +277,9 @@ async function progressOfShareGroup(
     ids.set(topic, topicId)
     const byOffsets = Array.from(ends, ([partition, end]) => {
       // The start offset is stored only after the first record is acknowledged.
-      const position = written?.get(topic)?.get(partition)
+      const position = written.get(topic)?.get(partition)
       const here = seen.positionOf({ groupId, topic, topicId, partition })
-      const start = position?.start ?? here?.start ?? 0
+      const start = position?.offset ?? here?.start ?? 0
       const hasStarted = position !== undefined || here?.hasStarted === true
       const lag = position?.lag ?? Math.max(0, end - start)
       // Prefer the leader's in-memory start offset, because the stored one trails it. If the
@@ -303,7 +295,7 @@ async function progressOfShareGroup(
   }
   const lags = await lagsIn(client, topics, lagOf)
   const unread = members.flatMap((member) =>
-    assignedTo({ members: [member] }).filter(({ topic, partition }) => {
+    eachPartition(member.assigned).filter(({ topic, partition }) => {
       const topicId = ids.get(topic)
       return topicId !== undefined && !seen.reads(member.memberId, topicId, partition)
     }),

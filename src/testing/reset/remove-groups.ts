@@ -1,15 +1,11 @@
 // Removes the members that have exited without leaving their group, and the groups without members.
-import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
-import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
-import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { describeGroups, groupTypeOf } from '../../client/admin/describe-groups.ts'
+import { removeMember } from '../../client/admin/group-members.ts'
 import { deleteGroup, type ListedGroup, listGroups } from '../../client/admin/groups.ts'
 import { KafkaError } from '../../client/errors.ts'
 import type { TestInterceptor } from '../interceptor/interceptor.ts'
-
-const LEAVE_EPOCH = -1
 
 export async function removeGroups(client: Client, traffic: TestInterceptor): Promise<void> {
   const { NONE, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND } = errors
@@ -37,21 +33,6 @@ async function removeExitedMembers(
     // A static member that has closed stays in its group with a negative epoch.
     return peer === undefined ? (epoch ?? 0) < 0 : !clients.isLive(peer)
   })
-  for (const { memberId, instanceId } of exited) {
-    const leave = { groupId, memberId, memberEpoch: LEAVE_EPOCH }
-    if (type === 'share') await client.send(ShareGroupHeartbeat, leave, { to })
-    else if (type === 'streams')
-      await client.send(
-        StreamsGroupHeartbeat,
-        { ...leave, instanceId, endpointInformationEpoch: 0 },
-        { to },
-      )
-    else
-      await client.send(
-        LeaveGroup,
-        { groupId, members: [{ memberId, groupInstanceId: instanceId }] },
-        { to },
-      )
-  }
+  for (const member of exited) await removeMember(client, to, { ...member, groupId, type })
   return all.length - exited.length
 }

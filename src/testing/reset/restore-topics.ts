@@ -5,8 +5,8 @@ import { errors } from '../../../protocol/errors.ts'
 import { RESOURCE_TOPIC, type TopicImage } from '../../broker/controller/image.ts'
 import type { MetadataTarget, TopicLayout } from '../../broker/controller/restore.ts'
 import { isInternalTopic } from '../../broker/handlers/metadata/internal-topics.ts'
-import { createTopics as sendCreateTopics } from '../../client/admin/topics.ts'
-import { deleteTopics, type NewTopic } from '../../client/admin/topics.ts'
+import { configsOf, ensureTopics, removeTopics } from '../../client/admin/topics.ts'
+import type { NewTopic } from '../../client/admin/topics.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { imageOf, runningInternals, type StartedCluster } from '../brokers/started.ts'
@@ -42,7 +42,7 @@ export async function restoreLayouts(
       client,
       topics.flatMap(([name]) => topicOf(name)?.name ?? []),
     )
-    await create(client, topics.map(newTopicOf), true)
+    await ensureTopics(client, topics.map(newTopicOf))
   }
   await recreate(others)
   // An automatic creation that was already in progress may have come first.
@@ -90,17 +90,16 @@ export async function restoreMetadata(
 }
 
 /** Rejects with KafkaError if a topic cannot be created. */
-export function createTopics(
+export async function createTopics(
   client: Client,
   topics: TopicDeclarations,
   { mayExist = false } = {},
 ): Promise<void> {
   const requested = Object.entries(topics).map(([name, given]) => {
     const { partitions, config } = settingsOfTopic(name, given)
-    const configs = Object.entries(config).map(([key, value]) => ({ name: key, value }))
-    return { name, numPartitions: partitions, configs }
+    return { name, numPartitions: partitions, configs: configsOf(config) }
   })
-  return create(client, requested, mayExist)
+  await ensureTopics(client, requested, { mayExist })
 }
 
 function hasReplicas(topic: TopicImage | undefined, { replicas }: TopicLayout): boolean {
@@ -136,27 +135,5 @@ function newTopicOf([name, { replicas, config }]: readonly [string, TopicLayout]
     name,
     assignments: replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds })),
     configs: Array.from(config, ([key, value]) => ({ name: key, value })),
-  }
-}
-
-async function create(
-  client: Client,
-  topics: readonly NewTopic[],
-  mayExist: boolean,
-): Promise<void> {
-  if (topics.length === 0) return
-  for (const { name, errorCode, errorMessage } of await sendCreateTopics(client, topics)) {
-    if (errorCode === errors.NONE) continue
-    if (mayExist && errorCode === errors.TOPIC_ALREADY_EXISTS) continue
-    const why = errorMessage === null ? '' : ` (${errorMessage})`
-    throw new KafkaError(errorCode, `create topic ${name}${why}`)
-  }
-}
-
-async function removeTopics(client: Client, names: readonly string[]): Promise<void> {
-  if (names.length === 0) return
-  for (const { name, errorCode } of await deleteTopics(client, names)) {
-    if (errorCode === errors.NONE || errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) continue
-    throw new KafkaError(errorCode, `delete topic ${name}`)
   }
 }

@@ -3,10 +3,8 @@
 //
 // DELETE rejects an unknown query parameter.
 import { startOf } from '../../../../base/printable.ts'
-import { DescribeAcls } from '../../../../protocol/api/29-describe-acls.ts'
-import { CreateAcls } from '../../../../protocol/api/30-create-acls.ts'
-import { DeleteAcls } from '../../../../protocol/api/31-delete-acls.ts'
 import {
+  ANY,
   OPERATIONS,
   PATTERN_TYPES,
   PERMISSIONS,
@@ -16,32 +14,23 @@ import { json } from '../../../net/rest/exchange.ts'
 import { byText, NO_CONTENT, reject } from '../call.ts'
 import { Fields } from '../fields.ts'
 import { check } from '../errors.ts'
+import {
+  type Acl,
+  type AclFilter,
+  createAcls,
+  deleteAcls,
+  describeAcls,
+  namedAcl,
+} from '../../../client/admin/acls.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
-
-/** An ACL as Kafka's requests represent it. */
-interface Acl {
-  readonly resourceType: number
-  readonly resourceName: string
-  readonly patternType: number
-  readonly principal: string
-  readonly host: string
-  readonly operation: number
-  readonly permissionType: number
-}
-
-/** The index of ANY in each list of names. UNKNOWN comes before it. */
-const ANY = 1
 
 const FILTER_PARAMETER = /^(resource_(type|name)|pattern_type|principal|host|operation|permission)$/
 
 export const ACL_ROUTES: ClusterRoutes = {
   'GET /acls': async (call) => {
-    const response = await call.client.send(DescribeAcls, filterIn(call, ANY))
-    check(response, 'ACLs')
-    const found = response.resources.flatMap((resource) =>
-      resource.acls.map((acl) => ({ ...resource, ...acl })),
-    )
-    return listOf(call, 'Acl', aclsJson(call.cluster, found))
+    const result = await describeAcls(call.client, filterIn(call, ANY))
+    check(result, 'ACLs')
+    return listOf(call, 'Acl', aclsJson(call.cluster, result.acls))
   },
   'POST /acls': async (call) => {
     const acl = aclIn(Fields.of(call.request.body))
@@ -56,17 +45,14 @@ export const ACL_ROUTES: ClusterRoutes = {
     // A misspelled parameter would widen the deletion.
     const unknown = [...call.request.query.keys()].find((name) => !FILTER_PARAMETER.test(name))
     if (unknown !== undefined) reject(400, `Unknown query parameter ${startOf(unknown, 100)}.`)
-    const { filterResults } = await call.client.send(DeleteAcls, { filters: [filterIn(call)] })
-    const result = filterResults[0]!
-    for (const outcome of [result, ...result.matchingAcls]) check(outcome, 'ACLs')
-    return json({ data: aclsJson(call.cluster, result.matchingAcls) })
+    const result = await deleteAcls(call.client, [filterIn(call)])
+    check(result, 'ACLs')
+    return json({ data: aclsJson(call.cluster, result.acls) })
   },
 }
 
 async function create({ client }: ClusterCall, acls: readonly Acl[]): Promise<void> {
-  const creations = acls.map((acl) => ({ ...acl, resourcePatternType: acl.patternType }))
-  const { results } = await client.send(CreateAcls, { creations })
-  for (const result of results) check(result, 'ACLs')
+  for (const result of await createAcls(client, acls)) check(result, 'ACLs')
 }
 
 function aclIn(fields: Fields): Acl {
@@ -89,7 +75,7 @@ function aclIn(fields: Fields): Acl {
  * Builds an ACL filter from the query. Without a default in `usual`, all four enum parameters are
  * required, so that a forgotten parameter cannot widen a deletion.
  */
-function filterIn({ request: { query } }: ClusterCall, usual?: number) {
+function filterIn({ request: { query } }: ClusterCall, usual?: number): AclFilter {
   const code = (name: string, words: readonly string[]): number => {
     const word = query.get(name)?.toUpperCase()
     const index = word === undefined ? (usual ?? -1) : words.indexOf(word)
@@ -97,11 +83,11 @@ function filterIn({ request: { query } }: ClusterCall, usual?: number) {
     return reject(400, `The query parameter ${name} must be one of ${words.slice(ANY).join(', ')}.`)
   }
   return {
-    resourceTypeFilter: code('resource_type', RESOURCE_TYPES),
-    resourceNameFilter: query.get('resource_name') || null,
-    patternTypeFilter: code('pattern_type', PATTERN_TYPES),
-    principalFilter: query.get('principal') || null,
-    hostFilter: query.get('host') || null,
+    resourceType: code('resource_type', RESOURCE_TYPES),
+    resourceName: query.get('resource_name') || undefined,
+    patternType: code('pattern_type', PATTERN_TYPES),
+    principal: query.get('principal') || undefined,
+    host: query.get('host') || undefined,
     operation: code('operation', OPERATIONS),
     permissionType: code('permission', PERMISSIONS),
   }
@@ -121,13 +107,14 @@ function urlOf(cluster: Cluster, acl: Acl): string {
 }
 
 function aclFieldsOf(acl: Acl): Record<string, string> {
+  const named = namedAcl(acl)
   return {
-    resource_type: RESOURCE_TYPES[acl.resourceType] ?? 'UNKNOWN',
-    resource_name: acl.resourceName,
-    pattern_type: PATTERN_TYPES[acl.patternType] ?? 'UNKNOWN',
-    principal: acl.principal,
-    host: acl.host,
-    operation: OPERATIONS[acl.operation] ?? 'UNKNOWN',
-    permission: PERMISSIONS[acl.permissionType] ?? 'UNKNOWN',
+    resource_type: named.resourceType,
+    resource_name: named.resourceName,
+    pattern_type: named.patternType,
+    principal: named.principal,
+    host: named.host,
+    operation: named.operation,
+    permission: named.permission,
   }
 }

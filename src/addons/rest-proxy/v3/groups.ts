@@ -1,19 +1,22 @@
 // The API v3 routes for consumer groups, their members, assignments and lag.
 import { errors } from '../../../../protocol/errors.ts'
 import { LAST_STABLE } from '../../../client/readers/consume.ts'
-import type { DescribedGroup, DescribedMember } from '../../../client/admin/describe-groups.ts'
 import {
-  describeConsumerGroup,
-  describeGroups,
-  groupTypeOf,
+  type DescribedGroup,
+  type DescribedMember,
+  describeEachGroup,
 } from '../../../client/admin/describe-groups.ts'
+import { describeConsumerGroup, groupTypeOf } from '../../../client/admin/describe-groups.ts'
 import { hasCode } from '../../../client/errors.ts'
-import { committedOffsets } from '../../../client/admin/group-offsets.ts'
-import { topicOffsets } from '../../../client/admin/topic-offsets.ts'
-import { formatTopicPartition, type TopicPartition } from '../../../client/topic-partition.ts'
+import {
+  eachPartition,
+  formatTopicPartition,
+  type TopicPartition,
+} from '../../../client/topic-partition.ts'
 import { json, type ServedResponse } from '../../../net/rest/exchange.ts'
 import { byText, reject } from '../call.ts'
 import { listGroups } from '../../../client/admin/groups.ts'
+import { groupProgress, offsetLag } from '../../../client/admin/lag.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
 
 type Group = DescribedGroup & { readonly coordinator: number }
@@ -43,12 +46,15 @@ export const GROUP_ROUTES: ClusterRoutes = {
   [`GET ${MEMBER}`]: async (call, id, memberId) =>
     json(memberOf(call.cluster, id, await requireMember(call, id, memberId))),
   [`GET ${MEMBER}/assignments`]: async (call, id, memberId) => {
-    const assigned = assignedTo(await requireMember(call, id, memberId))
+    const assigned = eachPartition((await requireMember(call, id, memberId)).assigned)
     const shown = assigned.map((one) => assignmentOf(call.cluster, id, memberId, one))
     return listOf(call, 'ConsumerAssignment', shown)
   },
   [`GET ${MEMBER}/assignments/{topic}/partitions/{id}`]: async (call, id, memberId, ...place) => {
-    const found = findPartition(assignedTo(await requireMember(call, id, memberId)), place)
+    const found = findPartition(
+      eachPartition((await requireMember(call, id, memberId)).assigned),
+      place,
+    )
     if (found === undefined)
       reject(404, `The partition ${place.join('-')} is not assigned to ${memberId}.`)
     return json(assignmentOf(call.cluster, id, memberId, found))
@@ -71,19 +77,15 @@ export const GROUP_ROUTES: ClusterRoutes = {
  * such as Connect.
  */
 async function allGroups({ client }: ClusterCall): Promise<Group[]> {
-  const listedGroups = (await listGroups(client)).filter(isConsumerGroup)
-  const groups: Group[] = []
-  for (const node of new Set(listedGroups.map((one) => one.node))) {
-    for (const type of ['classic', 'consumer'] as const) {
-      const ids = listedGroups
-        .filter((one) => one.node === node && groupTypeOf(one.groupType) === type)
-        .map(({ groupId }) => groupId)
-      const described = ids.length === 0 ? [] : await describeGroups(client, type, ids, node)
-      for (const group of described) {
-        if (group.errorCode === errors.NONE) groups.push({ ...group, coordinator: node })
-      }
-    }
-  }
+  const listed = (await listGroups(client))
+    .filter(isConsumerGroup)
+    .map(({ groupId, groupType, node }) => ({ group: groupId, type: groupTypeOf(groupType), node }))
+    .filter(({ type }) => type === 'classic' || type === 'consumer')
+  const described = await describeEachGroup(client, listed)
+  const groups = listed.flatMap(({ group, node }) => {
+    const found = described.get(group)
+    return found?.errorCode === errors.NONE ? { ...found, coordinator: node } : []
+  })
   return groups.toSorted(byText(({ groupId }) => groupId))
 }
 
@@ -108,12 +110,6 @@ async function requireMember(
   return found ?? reject(404, `The group ${id} has no consumer ${member}.`)
 }
 
-function assignedTo({ assigned }: DescribedMember): TopicPartition[] {
-  return assigned.flatMap(({ topic, partitions }) =>
-    partitions.map((partition) => ({ topic, partition })),
-  )
-}
-
 function findPartition<Item extends TopicPartition>(
   items: readonly Item[],
   [topic, id]: readonly string[],
@@ -127,26 +123,21 @@ function findPartition<Item extends TopicPartition>(
  */
 async function lagsOf(call: ClusterCall, id: string): Promise<Lag[]> {
   const { client } = call
-  const { members } = await requireGroup(call, id)
+  const { type, members } = await requireGroup(call, id)
   const owners = new Map(
     members.flatMap((member) =>
-      assignedTo(member).map((one) => [formatTopicPartition(one), member] as const),
+      eachPartition(member.assigned).map((one) => [formatTopicPartition(one), member] as const),
     ),
   )
-  const committed = await committedOffsets(client, id)
-  const { topics } = await client.metadata([...committed.keys()])
-  const ends = await topicOffsets(client, topics, LAST_STABLE)
-  const lags = [...committed].flatMap(([topic, offsets]) =>
-    [...offsets].flatMap(([partition, current]) => {
-      const end = ends.get(topic)?.get(partition)
-      if (end === undefined || current < 0) return []
-      const owner = owners.get(formatTopicPartition({ topic, partition }))
-      return [{ topic, partition, current, end, lag: Math.max(end - current, 0), owner }]
-    }),
-  )
+  const rows = await groupProgress(client, { group: id, type }, [], LAST_STABLE)
+  const lags = rows.flatMap(({ topic, partition, position, end }) => {
+    if (position === undefined || end === undefined) return []
+    const current = position.offset
+    const owner = owners.get(formatTopicPartition({ topic, partition }))
+    return { topic, partition, current, end, lag: Math.max(0, offsetLag(current, end)), owner }
+  })
   if (lags.length === 0) reject(404, `The group ${id} has no committed offsets.`)
-  const byTopic = byText(({ topic }: Lag) => topic)
-  return lags.toSorted((a, b) => b.lag - a.lag || byTopic(a, b) || a.partition - b.partition)
+  return lags.toSorted((a, b) => b.lag - a.lag)
 }
 
 async function lagSummary(call: ClusterCall, id: string): Promise<ServedResponse> {

@@ -2,9 +2,6 @@
 //
 // PATCH only adds partitions, unless validate_only is set. Its other fields must be unchanged.
 import { Backoff } from '../../../../base/retry.ts'
-import { Metadata } from '../../../../protocol/api/03-metadata.ts'
-import { CreateTopics } from '../../../../protocol/api/19-create-topics.ts'
-import { ListPartitionReassignments } from '../../../../protocol/api/46-list-partition-reassignments.ts'
 import { OPERATIONS } from '../../../../protocol/acls.ts'
 import type { Client, TopicMetadata } from '../../../client/client.ts'
 import { flagOf, json, type ServedResponse } from '../../../net/rest/exchange.ts'
@@ -12,7 +9,9 @@ import { byText, findTopic, isTopicName, requirePartition, requireTopic } from '
 import { NO_CONTENT, offsetRange, type PartitionMetadata, reject } from '../call.ts'
 import { Fields } from '../fields.ts'
 import { check } from '../errors.ts'
-import { deleteTopics, increasePartitions } from '../../../client/admin/topics.ts'
+import { peekMetadata } from '../../../client/admin/cluster.ts'
+import { listReassignments } from '../../../client/admin/partitions.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../../client/admin/topics.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
 
 const NO_TOPIC = 40403
@@ -35,7 +34,7 @@ export const TOPIC_ROUTES: ClusterRoutes = {
   'POST /topics': create,
   'GET /topics/{topic}': async (call, name) => {
     if (!isTopicName(name)) reject(NO_TOPIC, `The topic ${name} does not exist.`)
-    const [topic] = await describeTopics(call, [{ name }], 'include_authorized_operations')
+    const [topic] = await describeTopics(call, [name], 'include_authorized_operations')
     check(topic!, `topic ${name}`)
     return json(topicOf(call.cluster, topic!))
   },
@@ -95,12 +94,10 @@ export const TOPIC_ROUTES: ClusterRoutes = {
 
 async function describeTopics(
   { client, request }: ClusterCall,
-  topics: { name: string }[] | null,
+  topics: readonly string[] | null,
   flag: string,
 ): Promise<readonly TopicMetadata[]> {
-  const includeTopicAuthorizedOperations = flagOf(request, flag)
-  const draft = { topics, allowAutoTopicCreation: false, includeTopicAuthorizedOperations }
-  return (await client.send(Metadata, draft)).topics
+  return (await peekMetadata(client, topics, { withOperations: flagOf(request, flag) })).topics
 }
 
 async function create({ request, client, cluster }: ClusterCall): Promise<ServedResponse> {
@@ -122,8 +119,7 @@ async function create({ request, client, cluster }: ClusterCall): Promise<Served
     }),
   }
   const validateOnly = body.flag('validate_only') ?? false
-  const draft = { topics: [wanted], timeoutMs: client.requestTimeoutMs, validateOnly }
-  const created = (await client.send(CreateTopics, draft, { to: 'controller' })).topics[0]!
+  const created = (await createTopics(client, [wanted], { validateOnly }))[0]!
   check(created, `topic ${name}`)
   if (!validateOnly) await awaitMetadata(client, name, (topic) => topic !== undefined)
   const shown = {
@@ -176,22 +172,18 @@ async function reassignments(
   { client, cluster }: ClusterCall,
   isWanted: (topic: string, partition: number) => boolean,
 ): Promise<object[]> {
-  const draft = { timeoutMs: client.requestTimeoutMs, topics: null }
-  const response = await client.send(ListPartitionReassignments, draft, { to: 'controller' })
+  const response = await listReassignments(client, 'controller')
   check(response, 'reassignments')
   const last = { path: ['reassignment'], name: '/reassignment' }
-  return response.topics
-    .toSorted(byText(({ name }) => name))
-    .flatMap(({ name: topic, partitions }) =>
-      partitions
-        .filter(({ partitionIndex }) => isWanted(topic, partitionIndex))
-        .map(({ partitionIndex: partition, addingReplicas, removingReplicas }) => ({
-          ...partitionResource(cluster, 'Reassignment', { topic, partition, ...last }),
-          adding_replicas: addingReplicas,
-          removing_replicas: removingReplicas,
-          replicas: cluster.related('topics', topic, 'partitions', partition, 'replicas'),
-        })),
-    )
+  return response.reassignments
+    .filter(({ topic, partition }) => isWanted(topic, partition))
+    .toSorted(byText(({ topic }) => topic))
+    .map(({ topic, partition, addingReplicas, removingReplicas }) => ({
+      ...partitionResource(cluster, 'Reassignment', { topic, partition, ...last }),
+      adding_replicas: addingReplicas,
+      removing_replicas: removingReplicas,
+      replicas: cluster.related('topics', topic, 'partitions', partition, 'replicas'),
+    }))
 }
 
 function topicOf(

@@ -1,5 +1,6 @@
 // KGroupedTable: the rows of a table grouped by another key. When a row changes, its old value is
 // subtracted from the old group and its new value added to the new one.
+import { REPARTITION_SUFFIX } from '../../../../protocol/streams-topics.ts'
 import { requireSynchronous } from '../arguments.ts'
 import type { Change } from '../record.ts'
 import { type Serde, Serdes } from '../serdes.ts'
@@ -77,7 +78,7 @@ export class KGroupedTable<K, V> {
     const sink = graph.newName('KSTREAM-SINK-')
     const source = graph.newName('KSTREAM-SOURCE-')
     const name = graph.newName(prefix)
-    const topic = `${this.#name ?? storeName}-repartition`
+    const topic = (this.#name ?? storeName) + REPARTITION_SUFFIX
     const key = keySerde(this.#stage, undefined, 'groupBy')
     const value = valueSerde(this.#stage, undefined, 'groupBy')
     addRepartitionNodes(this.#stage, { topic, sink, source, key, value, partitions: null })

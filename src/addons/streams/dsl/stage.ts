@@ -1,6 +1,7 @@
 // The state that all streams and tables of one StreamsBuilder share: the topology being built and
 // the node numbering. The numbering matches Kafka Streams, so that stores and internal topics get
 // the same names. Also adds repartition topics.
+import { REPARTITION_SUFFIX } from '../../../../protocol/streams-topics.ts'
 import { isMissing } from '../callback-results.ts'
 import { describeNamed } from '../describe.ts'
 import { StreamsError } from '../errors.ts'
@@ -126,8 +127,6 @@ export interface RepartitionSpec<K, V> {
   readonly partitions?: number | undefined
 }
 
-const SUFFIX = '-repartition'
-
 /**
  * Writes the stage to a repartition topic and reads it back. Operators that repartition the same
  * stage under the same name share the topic.
@@ -138,7 +137,9 @@ export function addRepartition<K, V>(
 ): Stage<K, V> {
   const { graph } = stage
   const { key, value } = passage
-  const topic = passage.name.endsWith(SUFFIX) ? passage.name : passage.name + SUFFIX
+  const topic = passage.name.endsWith(REPARTITION_SUFFIX)
+    ? passage.name
+    : passage.name + REPARTITION_SUFFIX
   const numbered = ['KSTREAM-SINK-', 'KSTREAM-FILTER-', 'KSTREAM-SOURCE-'].map((prefix) =>
     graph.newName(prefix),
   )

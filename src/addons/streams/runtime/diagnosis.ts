@@ -1,9 +1,9 @@
 // Asks the cluster why topics cannot be read or written.
-import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import type { Client, TopicMetadata } from '../../../client/index.ts'
 import { printedCommand } from '../../../client/printed-command.ts'
 import { messageOf } from '../errors.ts'
+import { peekMetadata } from '../../../client/admin/cluster.ts'
 import { addAuthenticationHint } from './login.ts'
 import { listOf } from './waits.ts'
 
@@ -32,8 +32,7 @@ export function diagnosisOf(shared: Client, isInternal: (topic: string) => boole
       void request.close()
     })
     try {
-      const draft = { topics: names.map((name) => ({ name })), allowAutoTopicCreation: false }
-      const { topics } = await request.send(Metadata, draft).catch(addAuthenticationHint)
+      const { topics } = await peekMetadata(request, names).catch(addAuthenticationHint)
       return topics.flatMap((topic) => causeOf(shared, topic, isInternal(topic.name!)) ?? [])
     } catch (error) {
       if (request !== client) return []

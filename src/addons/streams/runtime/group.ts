@@ -3,7 +3,6 @@
 // broker, which assigns them.
 import { systemRandom } from '../../../../base/random.ts'
 import { randomUuid } from '../../../../base/uuid.ts'
-import { StreamsGroupHeartbeat } from '../../../../protocol/api/88-streams-group-heartbeat.ts'
 import {
   type Client,
   coordinatorOf,
@@ -11,10 +10,9 @@ import {
   type StreamsTask,
   type StreamsTopology,
 } from '../../../client/index.ts'
-import { leaveGroup } from '../../../client/consumer/group-member.ts'
-import { LEAVING } from '../../../client/consumer/member-epochs.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { Topology } from '../topology.ts'
+import { removeMember } from '../../../client/admin/group-members.ts'
 import { type LocalState, taskAssignor } from './assignor.ts'
 import { ADDITIONAL_RETENTION_MS } from './changelog-cleanup.ts'
 import type { Names, Plan } from './plan.ts'
@@ -146,9 +144,6 @@ export async function removeCrashedMember(
 ): Promise<void> {
   if (member === null) return
   const { protocol, memberId } = member
-  const to = await coordinatorOf(client, groupId)
-  if (protocol === 'streams') {
-    const draft = { groupId, memberId, memberEpoch: LEAVING, endpointInformationEpoch: 0 }
-    await client.send(StreamsGroupHeartbeat, draft, { to })
-  } else await leaveGroup(client, to, { groupId, memberId })
+  const type = protocol === 'streams' ? protocol : 'classic'
+  await removeMember(client, await coordinatorOf(client, groupId), { groupId, type, memberId })
 }

@@ -2,6 +2,7 @@
 // resulting tasks. It does no I/O. runtime/topics.ts queries the cluster and creates missing
 // topics.
 import { maxOf } from '../../../../base/arrays.ts'
+import { changelogTopic } from '../../../../protocol/streams-topics.ts'
 import { StreamsError } from '../errors.ts'
 import type { SourceNode, SubTopology, Topology, TopologyNode } from '../topology.ts'
 
@@ -74,7 +75,7 @@ export class Names {
   }
 
   changelog(store: string): string {
-    return `${this.applicationId}-${store}-changelog`
+    return changelogTopic(this.applicationId, store)
   }
 }
 

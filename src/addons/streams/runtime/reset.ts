@@ -1,5 +1,4 @@
 // Deletes what an application has stored, so that its next run processes the input from the start.
-import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import {
   type Client,
@@ -9,8 +8,9 @@ import {
 } from '../../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
+import { peekMetadata } from '../../../client/admin/cluster.ts'
 import { deleteGroup, findGroup } from '../../../client/admin/groups.ts'
-import { deleteTopics } from '../../../client/admin/topics.ts'
+import { removeTopics } from '../../../client/admin/topics.ts'
 import { parseMetadata } from './commit-metadata.ts'
 import { findRecord } from './evidence.ts'
 import { layoutOf } from './last-run/layout.ts'
@@ -93,14 +93,10 @@ async function internalTopicsOf(
 /** Resolves when no broker lists the topics any more. */
 async function deleteAll(client: Client, topics: readonly string[]): Promise<void> {
   if (topics.length === 0) return
-  for (const { name, errorCode } of await deleteTopics(client, topics)) {
-    if (errorCode !== errors.NONE && errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION)
-      throw new KafkaError(errorCode, `Failed to delete topic ${name}`)
-  }
-  const draft = { topics: topics.map((name) => ({ name })), allowAutoTopicCreation: false }
+  await removeTopics(client, topics)
   await client.retry(async () => {
     for (const { nodeId } of (await client.metadata([])).brokers) {
-      const listed = await client.send(Metadata, draft, { to: nodeId })
+      const listed = await peekMetadata(client, topics, { to: nodeId })
       const left = listed.topics.find(({ errorCode }) => errorCode === errors.NONE)
       if (left) throw new KafkaError(errors.REQUEST_TIMED_OUT, `Topic ${left.name} still exists`)
     }

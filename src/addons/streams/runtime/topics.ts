@@ -1,12 +1,12 @@
 // Looks up the partition counts of an application's input topics, and creates and purges its
 // internal topics.
-import { DeleteRecords } from '../../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { type Client, hasCode, KafkaError } from '../../../client/index.ts'
 import { printedCommand } from '../../../client/printed-command.ts'
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
-import { createTopics } from '../../../client/admin/topics.ts'
+import { deleteRecordsAt } from '../../../client/admin/delete-all-records.ts'
+import { configsOf, ensureTopics } from '../../../client/admin/topics.ts'
 import type { InternalTopic, Names } from './plan.ts'
 
 /** The old results would otherwise stay among the new ones. */
@@ -108,16 +108,10 @@ export async function createInternalTopics(
   client: Client,
   topics: readonly InternalTopic[],
 ): Promise<void> {
-  if (topics.length === 0) return
-  const draft = topics.map(({ name, partitions, configs }) => ({
-    name,
-    numPartitions: partitions,
-    configs: Object.entries(configs).map(([key, value]) => ({ name: key, value })),
-  }))
-  for (const { name, errorCode, errorMessage } of await createTopics(client, draft)) {
-    if (errorCode === errors.NONE || errorCode === errors.TOPIC_ALREADY_EXISTS) continue
-    throw new KafkaError(errorCode, `create topic ${name} ${errorMessage ?? ''}`)
-  }
+  const wanted = topics.map(({ name, partitions, configs }) => {
+    return { name, numPartitions: partitions, configs: configsOf(configs) }
+  })
+  await ensureTopics(client, wanted)
   // Another instance may have created a topic in the meantime.
   for (const topic of topics)
     requireCount(topic, (await client.topic(topic.name)).partitions.length)
@@ -135,7 +129,5 @@ export async function purge(
 ): Promise<void> {
   const found = await client.topic(topic)
   const to = found.partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? 'any'
-  const partitions = [{ partitionIndex: partition, offset: before }]
-  const draft = { topics: [{ name: topic, partitions }], timeoutMs: client.requestTimeoutMs }
-  await client.send(DeleteRecords, draft, { to })
+  await deleteRecordsAt(client, to, [{ topic, partition, offset: before }])
 }

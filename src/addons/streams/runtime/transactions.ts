@@ -1,5 +1,4 @@
 // Checks that an application can use transactions, and that none of an earlier owner is still open.
-import { InitProducerId } from '../../../../protocol/api/22-init-producer-id.ts'
 import { TxnOffsetCommit } from '../../../../protocol/api/28-txn-offset-commit.ts'
 import { RESOURCE_BROKER } from '../../../../protocol/codes.ts'
 import { errors } from '../../../../protocol/errors.ts'
@@ -18,6 +17,7 @@ import { StreamsError } from '../errors.ts'
 import type { KafkaStreamsOptions } from '../options.ts'
 import type { Topology } from '../topology.ts'
 import { createTopics } from '../../../client/admin/topics.ts'
+import { fenceProducer } from '../../../client/admin/transactions.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import { endOf } from './restore.ts'
 
@@ -109,15 +109,8 @@ function noTransactionsError(problem: string, remedy: string, cause?: unknown): 
 }
 
 /** Fences the producer with this ID, and aborts its open transaction. */
-export async function fence(client: Client, transactionalId: string): Promise<void> {
-  const draft = { transactionalId, transactionTimeoutMs: TRANSACTION_TIMEOUT_MS }
-  const { errorCode } = await new Coordinator(client, 'transaction', transactionalId).request({
-    send: (to) => client.send(InitProducerId, draft, { to }),
-    errorOf: (response) => response.errorCode,
-    retries: [errors.CONCURRENT_TRANSACTIONS],
-  })
-  if (errorCode === errors.NONE) return
-  throw new KafkaError(errorCode, `InitProducerId failed for transactional id ${transactionalId}`)
+export function fence(client: Client, transactionalId: string): Promise<void> {
+  return fenceProducer(client, transactionalId, TRANSACTION_TIMEOUT_MS)
 }
 
 /**

@@ -1,15 +1,8 @@
 // Queries the cluster for a hand-over: whether a node can be restarted now, and the facts that the
 // checks and the migration plan need. It uses only the Kafka protocol, so it works with both Samsa
 // and Apache Kafka.
-import { CLIENT_SOFTWARE } from '../../../../base/version.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import { retry } from '../../../../base/retry.ts'
-import { ApiVersions } from '../../../../protocol/api/18-api-versions.ts'
-import { Metadata } from '../../../../protocol/api/03-metadata.ts'
-import { DescribeLogDirs } from '../../../../protocol/api/35-describe-log-dirs.ts'
-import { ListPartitionReassignments } from '../../../../protocol/api/46-list-partition-reassignments.ts'
-import { DescribeQuorum } from '../../../../protocol/api/55-describe-quorum.ts'
-import { METADATA_LOG } from '../../../../protocol/codes.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { describeTopicConfigs } from '../../../client/admin/configs.ts'
 import { type Client, ClientError, connectClient, KafkaError } from '../../../client/index.ts'
@@ -19,6 +12,11 @@ import type { Network } from '../../../net/network.ts'
 import { PeerError } from '../../../net/peer.ts'
 import { parseAddress } from '../../shared/connection.ts'
 import type { LauncherStatus } from '../launcher.ts'
+import { peekMetadata } from '../../../client/admin/cluster.ts'
+import { describeFeatures } from '../../../client/admin/features.ts'
+import { partitionSizes, replicasOn } from '../../../client/admin/log-dirs.ts'
+import { listReassignments } from '../../../client/admin/partitions.ts'
+import { describeQuorum } from '../../../client/admin/quorum.ts'
 
 export interface NetworkAccess {
   readonly network: Network
@@ -81,7 +79,7 @@ async function checkReplicas(
   { nodes }: LauncherStatus,
   to: number,
 ): Promise<string | undefined> {
-  const { brokers, topics } = await client.send(Metadata, { topics: null }, { to })
+  const { brokers, topics } = await peekMetadata(client, null, { to })
   const absent = nodes.find(({ id }) => !brokers.some(({ nodeId }) => nodeId === id))
   if (absent !== undefined) return `node ${absent.id} has not joined the cluster yet.`
   const behind = topics
@@ -127,13 +125,9 @@ function normalizeHost(host: string): string {
 }
 
 async function quorumOf(client: Client) {
-  const response = await client.send(DescribeQuorum, METADATA_LOG)
-  const quorum = response.topics[0]?.partitions[0]
-  const errorCode = quorum?.errorCode ?? response.errorCode
-  if (quorum === undefined || errorCode !== errors.NONE) {
-    throw new KafkaError(errorCode, 'DescribeQuorum')
-  }
-  return { quorum, listeners: response.nodes }
+  const { errorCode, state, nodes } = await describeQuorum(client)
+  if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'DescribeQuorum')
+  return { quorum: state!, listeners: nodes }
 }
 
 /** Formats node IDs as `node 2` or `nodes 2 and 3`. */
@@ -168,7 +162,7 @@ export interface Survey {
 export async function surveyOf(reach: NetworkAccess, status: LauncherStatus): Promise<Survey> {
   try {
     return await withErrorContext(reach, status, async (client) => {
-      const { finalizedFeatures } = await client.send(ApiVersions, CLIENT_SOFTWARE)
+      const { levels } = await describeFeatures(client)
       const { quorum } = await quorumOf(client)
       const sizes = await retry(reach.clock, () => sizesOf(client, status), {
         timeoutMs: UNFENCING_MS,
@@ -191,7 +185,7 @@ export async function surveyOf(reach: NetworkAccess, status: LauncherStatus): Pr
       )
       const described = new Set(names)
       return {
-        levels: new Map(finalizedFeatures.map((each) => [each.name, each.maxVersionLevel])),
+        levels,
         voters: quorum.currentVoters.map(({ replicaId }) => replicaId),
         partitions,
         hidden: [...sizes.keys()].filter((name) => !described.has(name)),
@@ -212,33 +206,22 @@ export async function surveyOf(reach: NetworkAccess, status: LauncherStatus): Pr
  * from new replicas.
  */
 async function reassignmentsOf(client: Client) {
-  const draft = { timeoutMs: TIMEOUT_MS, topics: null }
-  const { errorCode, topics } = await client.send(ListPartitionReassignments, draft)
+  const { errorCode, reassignments } = await listReassignments(client)
   if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'ListPartitionReassignments')
   return new Map(
-    topics.flatMap(({ name: topic, partitions }) =>
-      partitions.map(({ partitionIndex: partition, replicas: all, removingReplicas: leaving }) => {
-        const replicas = all.filter((id) => !leaving.includes(id))
-        return [formatTopicPartition({ topic, partition }), { replicas, leaving }] as const
-      }),
-    ),
+    reassignments.map((one) => {
+      const leaving = one.removingReplicas
+      const replicas = one.replicas.filter((id) => !leaving.includes(id))
+      return [formatTopicPartition(one), { replicas, leaving }]
+    }),
   )
 }
 
 /** Returns the size of the largest replica, by topic and partition. */
 async function sizesOf(client: Client, { nodes }: LauncherStatus) {
-  const sizes = new Map<string, Map<number, number>>()
-  for (const { id: to } of nodes.filter(({ state }) => state === 'running')) {
-    const { results } = await client.send(DescribeLogDirs, { topics: null }, { to })
-    for (const { name, partitions } of results.flatMap(({ topics }) => topics)) {
-      const ofTopic = sizes.get(name) ?? new Map<number, number>()
-      if (partitions.length > 0) sizes.set(name, ofTopic)
-      for (const { partitionIndex: index, partitionSize } of partitions) {
-        ofTopic.set(index, Math.max(partitionSize, ofTopic.get(index) ?? 0))
-      }
-    }
-  }
-  return sizes
+  const running = nodes.filter(({ state }) => state === 'running')
+  const replicas = await Promise.all(running.map(({ id }) => replicasOn(client, id)))
+  return partitionSizes(replicas.flat(), Math.max)
 }
 
 async function minIsrByTopic(

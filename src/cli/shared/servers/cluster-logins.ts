@@ -1,7 +1,6 @@
 // HTTP Basic authentication for a standalone registry or proxy. Credentials are valid if the Kafka
 // cluster accepts them over SASL, and the cluster's ACLs decide what the user may do.
 import { createHmac } from 'node:crypto'
-import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { type Client, connectClient } from '../../../client/client.ts'
 import { ClientError } from '../../../client/errors.ts'
 import type { Address, Network } from '../../../net/network.ts'
@@ -11,6 +10,7 @@ import type { ClientLogin, ClientSecurity } from '../../../security/client-secur
 import { securedNetwork } from '../../../security/secured-network.ts'
 import { REGISTRY_CLIENT_ID } from '../../../telemetry/own-clients.ts'
 import type { CommandContext } from '../context.ts'
+import { peekMetadata } from '../../../client/admin/cluster.ts'
 
 export interface LoginCluster {
   readonly network: Network
@@ -77,11 +77,6 @@ export function clusterLogins(
 }
 
 async function mayWrite(client: Client, name: string): Promise<boolean> {
-  const draft = {
-    topics: [{ name }],
-    allowAutoTopicCreation: false,
-    includeTopicAuthorizedOperations: true,
-  }
-  const { topics } = await client.send(Metadata, draft)
+  const { topics } = await peekMetadata(client, [name], { withOperations: true })
   return ((topics[0]?.topicAuthorizedOperations ?? 0) & MAY_WRITE) !== 0
 }

@@ -1,12 +1,10 @@
 // Lists the writers and readers of each topic.
 import { append } from '../../../../base/maps.ts'
+import { isStreamsTopic } from '../../../../protocol/streams-topics.ts'
 import type { FlowTopic } from '../../../telemetry/flow.ts'
 import type { Client } from './clients.ts'
 import { sum } from './reader-sums.ts'
 import type { Survey } from './survey.ts'
-
-/** Streams applications read a changelog only to restore it, and write it only on a change. */
-const STREAMS_TOPIC = /-(changelog|repartition)$/
 
 export interface TopicUse extends Omit<FlowTopic, 'problems'> {
   readonly writers: readonly Client[]
@@ -76,10 +74,11 @@ export function isComplete({ tracker, groups }: Survey): boolean {
   return !tracker.partitions.isAtLimit && groups.hasAllActive
 }
 
+/** Streams applications read a changelog only to restore it, and write it only on a change. */
 export function isUnread({ name, writers, wasRead }: TopicUse): boolean {
-  return writers.length > 0 && !wasRead && !STREAMS_TOPIC.test(name)
+  return writers.length > 0 && !wasRead && !isStreamsTopic(name)
 }
 
 export function isUnwritten({ name, readers, wasWritten }: TopicUse): boolean {
-  return readers.length > 0 && !wasWritten && !STREAMS_TOPIC.test(name)
+  return readers.length > 0 && !wasWritten && !isStreamsTopic(name)
 }

@@ -2,6 +2,7 @@
 // Only checksums of the values are kept.
 import { startOf } from '../../../../base/printable.ts'
 import { crc32c, type DecodedRecord } from '../../../../protocol/records/index.ts'
+import { isStreamsTopic } from '../../../../protocol/streams-topics.ts'
 import { Selection } from '../../../addons/mirror/selection.ts'
 import type { ReaderExemptions } from '../spared-readers.ts'
 import { topicSelection } from '../topic-selection.ts'
@@ -39,8 +40,6 @@ const MAX_DISTINCT_RECORDS_PER_TOPIC = 2000
 /** Values are compared by this many characters at their start, after masking. */
 const MAX_COMPARED_LENGTH = 4096
 const MAX_KEY_LENGTH = 40
-/** The internal topics of Kafka Streams, whose content depends on when its caches are flushed. */
-export const INTERNAL_TOPIC = /-(changelog|repartition)$/
 
 export class OutputLog {
   readonly filter: OutputFilter
@@ -64,7 +63,8 @@ export class OutputLog {
     name: string,
     decode: () => readonly DecodedRecord[],
   ): RecordCount[] {
-    if (!this.#clients.has(clientId) || !this.#selectsTopic(name) || INTERNAL_TOPIC.test(name)) {
+    // The content of a streams topic depends on when the application's caches are flushed.
+    if (!this.#clients.has(clientId) || !this.#selectsTopic(name) || isStreamsTopic(name)) {
       return []
     }
     const topic = maskedTopic(name)

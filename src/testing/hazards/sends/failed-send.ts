@@ -2,9 +2,10 @@
 // output-finder.ts recognizes such writes, send-recorder.ts records what the clients do next, and
 // send-verdict.ts judges that. A chaos run judges it again, together with the calm round.
 import { errors } from '../../../../protocol/errors.ts'
+import { isStreamsTopic } from '../../../../protocol/streams-topics.ts'
 import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
 import { maskedTopic } from '../../records/masking.ts'
-import { INTERNAL_TOPIC, keyLabel } from '../output/output-log.ts'
+import { keyLabel } from '../output/output-log.ts'
 import type { Behavior, HazardContext, ResponseChange } from '../behavior.ts'
 import { type Commit, Commits, onTransactionEnd } from '../commits.ts'
 import { type HeldRange, HeldRecords } from '../held-records.ts'
@@ -106,7 +107,7 @@ export class FailedSend implements Behavior {
   }
 
   write(write: PartitionWrite): void {
-    if (INTERNAL_TOPIC.test(write.topic) || write.rejection !== undefined) return
+    if (isStreamsTopic(write.topic) || write.rejection !== undefined) return
     this.#recorder.written(write, this.#context.sparesClient(write))
     const output = this.#finder.find(write)
     if (!output || this.#context.cluster.isEnding() || !write.batch()?.recordCount) return

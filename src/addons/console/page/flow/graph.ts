@@ -1,4 +1,5 @@
 // Turns the broker's report into the nodes and edges of the map, and reduces large graphs.
+import { isChangelogTopic } from '../../../../../protocol/streams-topics.ts'
 import { addLags, combineServices, type FlowNode } from '../../flow-contract.ts'
 import type { FlowClient, FlowProblem, FlowReport, FlowTopic } from '../../flow-contract.ts'
 
@@ -155,8 +156,7 @@ export function changelogsOf(graph: Graph): Set<string> {
   for (const node of graph.nodes) {
     if (node.kind !== 'client') continue
     for (const { topic } of [...node.client.writes, ...node.client.reads]) {
-      const isOwn = (group: string): boolean => topic.startsWith(`${group}-`)
-      if (!topic.endsWith('-changelog') || !node.client.groups.some(isOwn)) continue
+      if (!node.client.groups.some((group) => isChangelogTopic(topic, group))) continue
       const id = topicNodeId(topic)
       if (edgesOf.get(id)?.every(({ from, to }) => from === node.id || to === node.id))
         found.add(id)

@@ -1,10 +1,10 @@
 // Finds records that wait in repartition topics which their operator no longer reads.
+import { isRepartitionTopic, REPARTITION_SUFFIX } from '../../../../../protocol/streams-topics.ts'
 import { isRetriableError } from '../../../../client/errors.ts'
 import { findRecord } from '../evidence.ts'
 import { type Change, commitsOf, type Comparison } from './comparison.ts'
 import { previousName } from './layout.ts'
 
-const INTERNAL_TOPIC = /-(repartition|subscription-.+-topic)$/i
 const DRAIN = 'or first run the old topology until it has no lag'
 
 export async function compareRepartitionTopics(comparison: Comparison): Promise<Change[]> {
@@ -16,7 +16,7 @@ export async function compareRepartitionTopics(comparison: Comparison): Promise<
     .flatMap(({ layout }) => layout?.repartitions ?? [])
   const now = [...layouts.values()].flatMap(({ repartitions }) => repartitions)
   const oldTopics = new Set([
-    ...committedTopics.filter((topic) => topic.startsWith(prefix) && INTERNAL_TOPIC.test(topic)),
+    ...committedTopics.filter((topic) => isRepartitionTopic(topic, names.applicationId)),
     ...before.map(({ name }) => prefix + name),
   ])
 
@@ -35,8 +35,8 @@ export async function compareRepartitionTopics(comparison: Comparison): Promise<
 
 /** `name` is the topic's name without the application ID. */
 function abandonedTopic(unread: string, name: string): Change {
-  const how = name.endsWith('-repartition')
-    ? `pass { name: '${name.replace(/-repartition$/, '')}' } to the grouping that wrote it, or to a repartition() in its place`
+  const how = name.endsWith(REPARTITION_SUFFIX)
+    ? `pass { name: '${name.slice(0, -REPARTITION_SUFFIX.length)}' } to the grouping that wrote it, or to a repartition() in its place`
     : 'undo the edit'
   return {
     problem:
