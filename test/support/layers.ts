@@ -166,7 +166,7 @@ export const LAYERS: Record<string, readonly string[]> = {
   'src/addons/record-files': [
     'base',
     'protocol',
-    'src/client/records/record-json.ts',
+    'src/client/records',
     'base/nearest.ts',
     'src/addons/registry',
   ],

@@ -1,7 +1,7 @@
 // Parses the record fields that JSON and CSV imports have in common. Ambiguous values are rejected
 // instead of guessed.
 import { isObject } from '../../../base/built-in-types.ts'
-import type { RecordProblem } from '../../client/records/record-json.ts'
+import type { RecordProblem } from '../../client/records/record-problem.ts'
 import type { Content, RecordDraft } from './content.ts'
 import type { RecordForm } from './form.ts'
 import { parseExact, textOfExact } from '../../../base/exact-json.ts'

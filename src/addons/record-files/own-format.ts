@@ -1,7 +1,7 @@
 // Parses Samsa's own record format, in JSON or CSV. If a file is in another format, the error names
 // the options that would read it.
 import { closestMatch } from '../../../base/nearest.ts'
-import type { RecordProblem } from '../../client/records/record-json.ts'
+import type { RecordProblem } from '../../client/records/record-problem.ts'
 import { type CsvHead, csvRecords } from './csv.ts'
 import { downloadEntry, extraFieldsNotice, isDownload } from './downloads.ts'
 import { dumpToolOf, objectIn, rpkEntry } from './dumps.ts'

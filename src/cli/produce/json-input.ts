@@ -8,12 +8,9 @@ import { EncodingError } from '../../addons/registry/serde/topic-encoder.ts'
 import type { FileRecord } from '../../addons/record-files/file-record.ts'
 import { likelyForm } from '../../addons/record-files/own-format.ts'
 import type { ProducerRecord } from '../../client/index.ts'
-import {
-  isRecordJsonError,
-  parseRecordJson,
-  type RecordProblem,
-} from '../../client/records/record-json.ts'
+import { isRecordJsonError, parseRecordJson } from '../../client/records/record-json.ts'
 import { parseSignedTime, TIME_FORMS } from '../shared/option-values.ts'
+import type { RecordProblem } from '../../client/records/record-problem.ts'
 import type { ReadRecord } from './deferred-records.ts'
 import type { Encoders } from './encoders.ts'
 import { optionsAdvice } from './form-options.ts'

@@ -13,6 +13,7 @@ import { asBuffer, putBinary } from '../../../protocol/records/binary.ts'
 import type { RecordHeader } from '../../../protocol/records/decode.ts'
 import type { Writer } from '../../../protocol/wire/writer.ts'
 import { isBytes, isObject } from '../../../base/built-in-types.ts'
+import type { RecordProblem } from './record-problem.ts'
 
 /** A key or value that was decoded with a schema. */
 export interface DecodedField {
@@ -181,9 +182,6 @@ export interface ParsedRecord {
   readonly value: ParsedField
   readonly headers: readonly RecordHeader[]
 }
-
-/** Why a text is not a record. 'invalid' covers every problem that has no code of its own. */
-export type RecordProblem = 'not-json' | 'not-object' | 'no-value' | 'unknown-field' | 'invalid'
 
 export class RecordJsonError extends Error {
   readonly code = 'INVALID_RECORD_JSON'
