@@ -1,5 +1,5 @@
 // Formats timestamps in a time zone, and compares the dates in a search expression.
-import { isoTime, timeOfIso } from '../../../base/clock.ts'
+import { dateOf, isoTime, timeOfIso } from '../../../base/clock.ts'
 import { InvalidSearch } from './invalid-search.ts'
 
 /**
@@ -89,7 +89,8 @@ function parseTime(value: unknown): { ms: number; nanos: number; hasZone: boolea
   if (!parts) return undefined
   const [, date, hour = '00', minute = ':00', second = ':00', fraction = '', zone] = parts
   // JavaScript reads February 30 as a day in March.
-  if (/-(02-3|(0[469]|11)-31)/.test(date!)) return undefined
+  const day = Number(date!.slice(-2))
+  if (day > 28 && dateOf(timeOfIso(`${date}T00:00Z`)).getUTCDate() !== day) return undefined
   const digits = fraction.padEnd(9, '0')
   const offset = zone?.length === 3 ? `${zone}:00` : (zone ?? 'Z')
   const ms = timeOfIso(`${date}T${hour}${minute}${second}.${digits.slice(0, 3)}${offset}`)
