@@ -14,12 +14,21 @@ const INSTANCE_TIMEOUT_MS = 300_000
 export const ISOLATION_LEVELS = ['read_committed', 'read_uncommitted'] as const
 export type IsolationLevel = (typeof ISOLATION_LEVELS)[number]
 
+export const OFFSET_RESETS = ['earliest', 'latest', 'none'] as const
+
+/** The settings of an instance whose request omits them. */
+export interface ConsumerDefaults {
+  readonly reset?: InstanceSettings['reset'] | undefined
+  readonly autoCommit?: boolean | undefined
+}
+
 interface InstancesOptions {
   readonly clock: Clock
   readonly random: Random
   readonly log: Logger
   readonly instanceTimeoutMs?: number | undefined
   readonly isolationLevel?: IsolationLevel | undefined
+  readonly consumerDefaults?: ConsumerDefaults | undefined
 }
 
 export class Instances {
@@ -31,6 +40,10 @@ export class Instances {
 
   constructor(options: InstancesOptions) {
     this.#options = options
+  }
+
+  get defaults(): ConsumerDefaults {
+    return this.#options.consumerDefaults ?? {}
   }
 
   /** Creates an instance and returns its name. Throws RestError. */

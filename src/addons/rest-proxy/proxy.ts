@@ -7,7 +7,7 @@ import type { RestRequest, ServedResponse } from '../../net/rest/exchange.ts'
 import { router } from '../../net/rest/routes.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { reject, type Route, V2_TYPE } from './call.ts'
-import { Instances, type IsolationLevel } from './instances.ts'
+import { type ConsumerDefaults, Instances, type IsolationLevel } from './instances.ts'
 import { toV3Error, toRestError } from './errors.ts'
 import { ParsingMemory } from './parsing-memory.ts'
 import { type ProxyUser, Sessions } from './sessions.ts'
@@ -31,6 +31,7 @@ export interface ProxyOptions {
   readonly advertised?: string | undefined
   /** The value of consumer.isolation.level (default: read_committed). */
   readonly isolationLevel?: IsolationLevel | undefined
+  readonly consumerDefaults?: ConsumerDefaults | undefined
 }
 
 /** How often to check for idle sessions and consumer instances. */

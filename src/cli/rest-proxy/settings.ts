@@ -1,7 +1,12 @@
 // Reads the settings of `samsa rest-proxy`, which uses the keys of Confluent REST Proxy and its
 // KAFKA_REST_* environment variables.
 import { usageFailure } from '../../../base/start-failure.ts'
-import { ISOLATION_LEVELS, type IsolationLevel } from '../../addons/rest-proxy/instances.ts'
+import {
+  type ConsumerDefaults,
+  ISOLATION_LEVELS,
+  type IsolationLevel,
+  OFFSET_RESETS,
+} from '../../addons/rest-proxy/instances.ts'
 import type { CommandContext } from '../shared/context.ts'
 import {
   keysOf,
@@ -21,6 +26,7 @@ export interface ProxySettings extends ServerSettings {
   readonly advertised: string | undefined
   readonly instanceTimeoutMs: number | undefined
   readonly isolationLevel: IsolationLevel | undefined
+  readonly consumerDefaults: ConsumerDefaults
 }
 
 const DEFAULT_PORT = 8082
@@ -58,6 +64,7 @@ export function proxySettings(
   const user = /^([^:]*):(.*)$/s.exec(take(...spellings('basic.auth.user.info')) ?? '')
   const own = user === null ? undefined : { username: user[1]!, password: user[2]! }
   const method = choice(['NONE', 'BASIC'], 'authentication.method')
+  const commits = choice(['true', 'false'], 'consumer.enable.auto.commit')
   choice(['standard'], 'protobuf.json')
   return {
     servers: words.servers ?? servers,
@@ -72,6 +79,10 @@ export function proxySettings(
     advertised,
     instanceTimeoutMs: timeout === undefined ? undefined : Number(timeout),
     isolationLevel: choice(ISOLATION_LEVELS, 'consumer.isolation.level'),
+    consumerDefaults: {
+      reset: choice(OFFSET_RESETS, 'consumer.auto.offset.reset'),
+      autoCommit: commits && commits === 'true',
+    },
     idle: keys.left().filter((name) => !NO_SETTING.test(name)),
   }
 }

@@ -28,6 +28,7 @@ export async function proxied({
   set = [] as string[],
   hasRegistry = true,
   isolationLevel = undefined as 'read_uncommitted' | undefined,
+  consumerDefaults = undefined as { reset: 'earliest'; autoCommit: boolean } | undefined,
   running = undefined as BrokerHarness | undefined,
 } = {}) {
   await loadFormats()
@@ -68,6 +69,7 @@ export async function proxied({
     random: seededRandom(1),
     instanceTimeoutMs: 20_000,
     isolationLevel,
+    consumerDefaults,
   })
   const port = await openProxyPort({ ...seams, address: PROXY, guard: { identify } })
   port.serve((request) => proxy.serve(request, 'http'))

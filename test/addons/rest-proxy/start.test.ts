@@ -167,11 +167,16 @@ test('both commands accept only the standard JSON form of Protobuf', async () =>
   await expect(take(undefined, 'standard')).rejects.toThrow('requires --rest-port')
 })
 
-test('reads consumer.isolation.level', () => {
+test('reads the settings of consumers', () => {
   const words = { file: undefined, servers: undefined, port: undefined, registry: undefined }
-  const set = ['consumer.isolation.level=read_uncommitted']
+  const set = [
+    'consumer.isolation.level=read_uncommitted',
+    'consumer.auto.offset.reset=earliest',
+    'consumer.enable.auto.commit=false',
+  ]
   expect(proxySettings(fakeContext(), { ...words, set })).toMatchObject({
     isolationLevel: 'read_uncommitted',
+    consumerDefaults: { reset: 'earliest', autoCommit: false },
     idle: [],
   })
 })

@@ -512,6 +512,22 @@ test.each([
   expect(values).toEqual(['first', ...expected])
 })
 
+test.each([
+  [{}, ['old', 'new'], undefined],
+  [{ 'auto.offset.reset': 'latest', 'auto.commit.enable': 'true' }, ['new'], 2],
+])("the proxy's consumer settings apply unless a request has %j", async (own, values, offset) => {
+  const consumerDefaults = { reset: 'earliest', autoCommit: false } as const
+  const { instance, sendRequest, send, client, play } = await proxied({ consumerDefaults })
+  await send('t', 0, 'old')
+  const url = await instance({ 'auto.offset.reset': undefined, ...own }, 't')
+  const records = await sendRequest(`GET ${url}/records?timeout=10000`)
+  await send('t', 0, 'new')
+  records.push(...(await sendRequest(`GET ${url}/records?timeout=10000`)))
+  expect(records.map(({ value }) => value)).toEqual(values)
+  await sendRequest(`DELETE ${url}`)
+  expect((await play(committedOffsets(client, 'g'))).get('t')?.get(0)).toBe(offset)
+})
+
 test("decodes with the schema that the ID has in the context of the topic's subject", async () => {
   const { bench, sendRequest, instance } = await proxied()
   const { register } = requesterOf(bench, 8081)

@@ -19,6 +19,7 @@ import {
 import { type Call, isTopicName, NO_CONTENT, reject, type Route, type Routes } from '../call.ts'
 import { Fields } from '../fields.ts'
 import type { Instance, InstanceSettings } from '../instance.ts'
+import { type ConsumerDefaults, OFFSET_RESETS } from '../instances.ts'
 import { hasSchema, timeIn } from '../payloads.ts'
 import { formatsIn, mediaTypeOf, V2_FORMATS } from './media-types.ts'
 
@@ -91,7 +92,7 @@ function seekRoute(to: 'earliest' | 'latest'): Route {
 
 function create({ request, instances, session, base }: Call, group: string): ServedResponse {
   const body = Fields.ofAny(request.body) ?? Fields.of(Buffer.from('{}'))
-  const settings = settingsIn(body, group)
+  const settings = settingsIn(body, group, instances.defaults)
   const wanted = body.text('id') ?? body.text('name')
   if (wanted === '' || Math.max(group.length, wanted?.length ?? 0) > MAX_NAME_LENGTH) {
     reject(
@@ -107,7 +108,7 @@ function create({ request, instances, session, base }: Call, group: string): Ser
   return json({ instance_id: name, base_uri: `${base}/${path}` })
 }
 
-function settingsIn(body: Fields, group: string): InstanceSettings {
+function settingsIn(body: Fields, group: string, defaults: ConsumerDefaults): InstanceSettings {
   const reset = 'auto.offset.reset'
   const commits = 'auto.commit.enable'
   const min = 'fetch.min.bytes'
@@ -117,8 +118,8 @@ function settingsIn(body: Fields, group: string): InstanceSettings {
     return {
       group,
       format: body.word('format', V2_FORMATS) ?? 'BINARY',
-      reset: body.word(reset, ['earliest', 'latest', 'none']) ?? 'latest',
-      autoCommit: body.flag(commits) ?? true,
+      reset: body.word(reset, OFFSET_RESETS) ?? defaults.reset ?? 'latest',
+      autoCommit: body.flag(commits) ?? defaults.autoCommit ?? true,
       fetchMinBytes: Math.max(body.integer(min, -1, MAX_FETCH_MIN_BYTES) ?? 1, 1),
       waitMs: body.integer(wait),
     }
