@@ -61,6 +61,8 @@ export class ClientError extends Error {
     | 'BAD_BATCH'
     | 'BUFFER_FULL'
     | 'CLOSED'
+  /** With UNSUPPORTED_VERSION, the name of the API if the broker has no version in common. */
+  declare api?: string
 
   constructor(code: ClientError['code'], message: string, cause?: unknown) {
     super(message, cause === undefined ? {} : { cause })

@@ -172,6 +172,8 @@ type EmptyBody = Readonly<Record<string, never>>
 /** The body of every error response (HTTP status 400 or higher). */
 export interface ErrorResponse {
   readonly error: string
+  /** Set for the errors that the page has to recognize. */
+  readonly code?: 'invalid-search'
 }
 
 /** One of the clusters that were named on the console's command line. */

@@ -4,7 +4,7 @@ import { isError } from '../../../base/built-in-types.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { ClientError, CLOSED_BY_SERVER, isMemoryFull, KafkaError } from '../../client/errors.ts'
 import { PeerError } from '../../net/peer.ts'
-import { UNKNOWN_OUTCOME } from './contract.ts'
+import { type ErrorResponse, UNKNOWN_OUTCOME } from './contract.ts'
 import { InvalidSearch } from '../record-search/invalid-search.ts'
 import { InvalidRecord, InvalidSchema, RegistryError } from '../registry/serde/index.ts'
 
@@ -71,6 +71,11 @@ export function statusOf(error: unknown): number {
   // A TypeError or RangeError usually means that the request does not match the types in
   // contract.ts.
   return isError(error, TypeError) || isError(error, RangeError) ? 400 : 500
+}
+
+export function errorResponseOf(error: unknown): ErrorResponse {
+  const response = { error: errorMessageOf(error) }
+  return error instanceof InvalidSearch ? { ...response, code: 'invalid-search' } : response
 }
 
 export function errorMessageOf(error: unknown): string {

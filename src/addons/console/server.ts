@@ -17,7 +17,7 @@ import { calls } from './calls.ts'
 import { type Calls, isChange, MUTATING_CALLS } from './contract.ts'
 import { exportRecords } from './export.ts'
 import { METRICS_TYPE, metricsText } from './metrics.ts'
-import { ConsoleError, errorMessageOf, rethrowForChange, statusOf } from './errors.ts'
+import { ConsoleError, errorResponseOf, rethrowForChange, statusOf } from './errors.ts'
 import { otherClusterProblem } from '../../client/connection/advertised.ts'
 
 const FILES: Readonly<Record<string, string>> = {
@@ -281,13 +281,13 @@ async function streamLines(
     signal.throwIfAborted()
     response.end()
   } catch (error) {
-    const message = signal.aborted ? HALF_CLOSED : errorMessageOf(error)
-    if (!response.destroyed) response.end(`${JSON.stringify({ error: message })}\n`)
+    const line = signal.aborted ? { error: HALF_CLOSED } : errorResponseOf(error)
+    if (!response.destroyed) response.end(`${JSON.stringify(line)}\n`)
   }
 }
 
 function sendError(response: ServerResponse, error: unknown): void {
-  const body = JSON.stringify({ error: errorMessageOf(error) })
+  const body = JSON.stringify(errorResponseOf(error))
   response.writeHead(statusOf(error), {
     ...HEADERS,
     'content-type': 'application/json',

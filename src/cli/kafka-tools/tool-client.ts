@@ -4,8 +4,10 @@ import type { Client } from '../../client/index.ts'
 import { parseProperties, withTrimmedValues } from '../../../base/properties.ts'
 import { rewrapFailure } from '../../../base/failure-kind.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
+import { errors } from '../../../protocol/errors.ts'
 import { withClient } from '../shared/connection.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
+import { ClientError, hasCode } from '../../client/errors.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 
 /**
@@ -66,18 +68,19 @@ export async function withToolClient<Result>(
   return withClient(context, servers, use, settings).catch(addAdvice)
 }
 
-/** Advice for an error message that contains the key. */
-const ADVICE = Object.entries({
-  'version of Metadata ':
-    "--bootstrap-server needs a broker's port, not a controller's or ZooKeeper's.",
-  COORDINATOR_NOT_AVAILABLE:
+function adviceFor(cause: unknown): string | undefined {
+  if (cause instanceof ClientError && cause.api === 'Metadata')
+    return "--bootstrap-server needs a broker's port, not a controller's or ZooKeeper's."
+  if (!hasCode(cause, errors.COORDINATOR_NOT_AVAILABLE)) return undefined
+  return (
     'An internal topic such as __consumer_offsets is missing or unavailable.\n' +
-    'Start any stopped brokers, and check the topic with kafka-topics --describe.',
-})
+    'Start any stopped brokers, and check the topic with kafka-topics --describe.'
+  )
+}
 
 function addAdvice(error: unknown): never {
   if (!(error instanceof StartFailure)) throw error
-  const advice = ADVICE.find(([text]) => error.message.includes(text))?.[1]
+  const advice = adviceFor(error.cause)
   if (advice === undefined) throw error
   throw rewrapFailure(error, `${error.message}\n${advice}`)
 }

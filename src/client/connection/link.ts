@@ -170,10 +170,8 @@ export class Link {
   #versionOrThrow(api: ApiDescriptor, maxVersion?: number): number {
     const version = this.version(api, maxVersion)
     if (version !== undefined) return version
-    throw new ClientError(
-      'UNSUPPORTED_VERSION',
-      `${this.#name()} does not support any version of ${api.name} that this client supports`,
-    )
+    const why = `${this.#name()} does not support any version of ${api.name} that this client supports`
+    throw Object.assign(new ClientError('UNSUPPORTED_VERSION', why), { api: api.name })
   }
 
   #unsupported(reason: string): ClientError {

@@ -1,5 +1,5 @@
 // The page's API client, for single responses and for streams of lines. An error response is thrown
-// as an Error with the server's message.
+// as an ApiError with the server's message.
 import {
   type ResponseOf,
   type Calls,
@@ -14,6 +14,15 @@ type UnaryCall = {
   [Name in keyof Calls]: Calls[Name] extends { response: unknown } ? Name : never
 }[keyof Calls]
 type StreamingCall = Exclude<keyof Calls, UnaryCall>
+
+class ApiError extends Error {
+  readonly code: ErrorResponse['code']
+
+  constructor({ error, code }: ErrorResponse) {
+    super(error)
+    this.code = code
+  }
+}
 
 export async function callApi<Name extends UnaryCall>(
   name: Name,
@@ -46,7 +55,7 @@ export async function listen<Name extends StreamingCall>(
       for (const text of lines) {
         const line = JSON.parse(text) as LineOf<Name> | ErrorResponse
         if (typeof line === 'object' && line !== null && 'error' in line) {
-          throw new Error(line.error)
+          throw new ApiError(line)
         }
         onLine(line)
       }
@@ -75,13 +84,19 @@ async function send(
   }
   if (response.ok) return response
   // A body that is not JSON comes from a proxy, which may have forwarded the request.
-  throw new Error(((await response.json().catch(noResponseTo(name))) as ErrorResponse).error)
+  throw new ApiError((await response.json().catch(noResponseTo(name))) as ErrorResponse)
 }
 
 function noResponseTo(name: keyof Calls): (cause: unknown) => never {
   return (cause) => {
     throw new NoResponseError(cause, isChange(name))
   }
+}
+
+/** Returns the fields with which a list or search keeps an error in its state. */
+export function failureOf(error: unknown): { error: string; errorCode: ErrorResponse['code'] } {
+  const errorCode = error instanceof ApiError ? error.code : undefined
+  return { error: errorMessageOf(error), errorCode }
 }
 
 export function errorMessageOf(error: unknown): string {

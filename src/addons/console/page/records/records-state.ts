@@ -2,6 +2,7 @@
 // Only one query is active at a time, and a new query replaces all state.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type {
+  ErrorResponse,
   LiveLine,
   Offsets,
   StartPosition,
@@ -11,7 +12,7 @@ import type {
 } from '../../contract.ts'
 import { currentMarks } from '../../marks.ts'
 import { insertNewest, MAX_SEARCH_RESULTS, newestFirst } from '../../order.ts'
-import { callApi, listen, errorMessageOf } from '../api-client.ts'
+import { callApi, failureOf, listen } from '../api-client.ts'
 import { isRevisit } from '../routing.ts'
 
 export interface RecordsQuery extends WithDecoders {
@@ -38,6 +39,8 @@ interface RecordsState {
   readonly leaderless: readonly number[]
   readonly progress: Omit<SearchLine, 'rows'> | undefined
   readonly error: string | undefined
+  /** The code of `error`, if that is set. */
+  readonly errorCode?: ErrorResponse['code']
 }
 
 /** A list that the user has left, with all that is needed to continue it. */
@@ -300,7 +303,7 @@ class RecordsLoader {
   }
 
   #fail(error: unknown): void {
-    this.#setState({ ...this.#listState, isLoading: false, error: errorMessageOf(error) })
+    this.#setState({ ...this.#listState, isLoading: false, ...failureOf(error) })
   }
 
   #setState(listState: RecordsState): void {

@@ -326,9 +326,9 @@ interface FooterProps {
 
 function Footer({ records, params, produce }: FooterProps) {
   const isSearch = params.text !== ''
-  const { isLoading, isAll, rows, error } = records
+  const { isLoading, isAll, rows, error, errorCode } = records
   if (isLoading) return <p class="empty">{isSearch ? 'Searching…' : 'Loading…'}</p>
-  if (params.kind === 'expression' && error?.startsWith('Invalid expression') === true) {
+  if (params.kind === 'expression' && error !== undefined && errorCode === 'invalid-search') {
     return (
       <div class="empty">
         <button class="button" onClick={() => updateQuery({ as: 'text' })}>

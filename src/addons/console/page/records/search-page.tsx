@@ -1,8 +1,8 @@
 // The Search page, which finds records in all topics and lists them in time order.
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { SearchAllLine, TopicRow } from '../../contract.ts'
+import type { ErrorResponse, SearchAllLine, TopicRow } from '../../contract.ts'
 import { insertNewest, MAX_SEARCH_RESULTS } from '../../order.ts'
-import { callApi, errorMessageOf, listen } from '../api-client.ts'
+import { callApi, failureOf, listen } from '../api-client.ts'
 import { storedDecoders, useDecoders } from './decoder-dialog.tsx'
 import { Failure } from '../components/dialog.tsx'
 import { flowOrder, graphOf, topicNodeId } from '../flow/graph.ts'
@@ -91,6 +91,7 @@ export function SearchPage({ query }: { readonly query: URLSearchParams }) {
 interface Search extends SearchAllLine {
   readonly isRunning: boolean
   readonly error?: string
+  readonly errorCode?: ErrorResponse['code']
 }
 
 const STARTED: Search = {
@@ -110,7 +111,7 @@ function useSearch(text: string, kind: Kind, repeats: number): readonly [Search,
   useEffect(() => {
     const controller = new AbortController()
     running.current = controller
-    const end = (how: Pick<Search, 'error'>): void => {
+    const end = (how: Pick<Search, 'error' | 'errorCode'>): void => {
       if (running.current !== controller) return
       setSearch((before) => ({ ...before, ...how, isRunning: false }))
     }
@@ -125,7 +126,7 @@ function useSearch(text: string, kind: Kind, repeats: number): readonly [Search,
       setSearch({ ...line, rows: kept.toReversed(), failures, isRunning: !line.isDone })
     }).then(
       () => end({}),
-      (error: unknown) => end({ error: errorMessageOf(error) }),
+      (error: unknown) => end(failureOf(error)),
     )
     return () => controller.abort()
   }, [text, kind, repeats])
@@ -176,8 +177,8 @@ interface OtherKindProps {
 }
 
 /** Offers the other interpretation of a search that was invalid or found nothing. */
-function OtherKind({ search: { isDone, found, error }, text, kind }: OtherKindProps) {
-  const isInvalid = kind === 'expression' && error?.startsWith('Invalid expression') === true
+function OtherKind({ search: { isDone, found, errorCode }, text, kind }: OtherKindProps) {
+  const isInvalid = kind === 'expression' && errorCode === 'invalid-search'
   const mayBeMisread = kind !== 'expression' && isDone && found === 0 && mayBeExpression(text)
   if (!isInvalid && !mayBeMisread) return null
   const other = pathToSearch(text, isInvalid ? 'text' : 'expression')
