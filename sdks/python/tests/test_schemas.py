@@ -31,6 +31,12 @@ def test_keeps_long_integers_and_bytes(kafka: Kafka, subject: str) -> None:
         kafka.wait_for("orders", decoded={"id": 1}, timeout=0.01)
 
 
+def test_rejects_bytes_for_a_string_field(kafka: Kafka) -> None:
+    refund = {"subject": "protobuf", "message": "Refund"}
+    with pytest.raises(SamsaError, match="but is bytes"):
+        kafka.produce("t", {"reason": b"late"}, value_schema=refund)
+
+
 def test_supports_tombstones_messages_and_logical_types(kafka: Kafka) -> None:
     at, amount = datetime(2030, 1, 31, tzinfo=UTC), Decimal("1.00000000000000000001")
     kafka.produce("t", None, value_schema="avro")

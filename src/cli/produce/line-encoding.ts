@@ -17,8 +17,10 @@ export function encodedLine(
   encoder: TopicEncoder,
   separator: string | undefined,
 ): ReadRecord['record'] {
-  if (encoder.hasNoSchemas) return line
-  const contents = { key: contentOf(line.key), value: contentOf(line.value) }
+  const key = encoder.mayEncode('key') ? line.key : null
+  const value = encoder.mayEncode('value') ? line.value : null
+  if (key === null && value === null) return line
+  const contents = { key: contentOf(key), value: contentOf(value) }
   const encode = () => withEncodedParts(line, contents, encoder, separator)
   const preparing = encoder.prepare(contents)
   return preparing === undefined ? encode() : () => preparing.then(encode)
@@ -46,7 +48,7 @@ function withEncodedParts(
       encoded[part] = json === 'null' ? null : encoder.encodePart(part, contents[part])!
     } catch (error) {
       if (!(error instanceof EncodingError)) throw error
-      return lineError(error, contents.key.json, separator)
+      return lineError(error, contentOf(line.key).json, separator)
     }
   }
   return encoded

@@ -1,10 +1,13 @@
 // Converts records to and from the JSON of the control port.
 import { isUtf8 } from 'node:buffer'
-import { membersOf, memberText } from '../../../base/exact-json.ts'
+import { isObject } from '../../../base/built-in-types.ts'
+import { ExactDecimal } from '../../../base/exact-decimal.ts'
+import { isLongInteger, membersOf, memberText } from '../../../base/exact-json.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import { PARTITIONERS } from '../../client/producer/partitioner.ts'
 import { isPairList } from '../arguments/arguments.ts'
 import {
+  BYTES_MEMBER,
   type Content,
   type HeaderPair,
   headerPairs,
@@ -65,7 +68,8 @@ export const newRecord = object(
     value: {
       description:
         'A string is sent unchanged, and null is a tombstone. Any other value is encoded with ' +
-        'the subject TOPIC-value if it exists, and otherwise as JSON',
+        'the subject TOPIC-value if it exists, and otherwise as JSON. For a schema, write bytes ' +
+        `inside it as {"${BYTES_MEMBER}": BASE64}`,
     },
     keyBase64: text,
     valueBase64: text,
@@ -129,12 +133,21 @@ export function recordsFrom({ body, bodyText }: ControlRequest): RecordToSend[] 
       if (typeof record[part] === 'string' && !hasSchema) continue
       sources ??= Array.isArray(body) ? membersOf(bodyText) : [{ text: bodyText }]
       const json = memberText(sources[i]!.text, part)
-      record = {
-        ...record,
-        [part]: new JsonSource(withoutOptionalEscapes(json)),
-      }
+      const source = withoutOptionalEscapes(json)
+      const hasBytes = source.includes(`{"${BYTES_MEMBER}":`)
+      record = { ...record, [part]: hasBytes ? withBytes(source) : new JsonSource(source) }
     }
     return record
+  })
+}
+
+/** Parses JSON that has bytes inside, and keeps each number as it is written. */
+function withBytes(json: string): unknown {
+  return JSON.parse(json, (_, value: unknown, { source }: { source?: string } = {}) => {
+    if (typeof value === 'number' && String(value) !== source)
+      return isLongInteger(source!) ? BigInt(source!) : new ExactDecimal(source!)
+    const base64 = isObject(value) && Object.keys(value).length === 1 && value[BYTES_MEMBER]
+    return typeof base64 === 'string' ? Buffer.from(base64, 'base64') : value
   })
 }
 

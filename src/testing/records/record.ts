@@ -209,9 +209,18 @@ interface RawJson {
   rawJSON(text: string): unknown
 }
 
-/** Like JSON.stringify, which would write each Map and Set as {}, and reject a bigint. */
-export function jsonOf(content: unknown): string {
-  return JSON.stringify(content, (_, value: unknown) => {
+/** For the control port, an object with only this member stands for its base64 text's bytes. */
+export const BYTES_MEMBER = '$samsa.bytes'
+
+/**
+ * Like JSON.stringify, which would write each Map and Set as {}, and reject a bigint. With
+ * `marksBytes`, a Buffer is written with BYTES_MEMBER.
+ */
+export function jsonOf(content: unknown, marksBytes = false): string {
+  return JSON.stringify(content, function (this: Record<string, unknown>, name, value: unknown) {
+    // `value` is the result of toJSON.
+    const source = this[name]
+    if (marksBytes && Buffer.isBuffer(source)) return { [BYTES_MEMBER]: source.toString('base64') }
     if (typeof value === 'bigint') return (JSON as JSON & RawJson).rawJSON(String(value))
     if (isMap(value)) return Object.fromEntries(value) as unknown
     return tagOf(value) === '[object Set]' ? [...(value as Set<unknown>)] : value

@@ -52,19 +52,26 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     expect((await kafka.records('orders'))[1].value).toBe('{"id":9007199254740993}')
   })
 
-  test.runIf(kind === 'in-process')(
-    'writes bytes as bytes, and never as their base64 text',
-    async () => {
-      const typeOf = (type) => ({ type: 'record', name: 'R', fields: [{ name: 'body', type }] })
-      await register('text-value', typeOf('string'))
-      await register('either-value', typeOf({ type: 'array', items: ['string', 'bytes'] }))
-      const body = Buffer.from('hi')
-      await expect(kafka.produce('text', { value: { body } })).rejects.toThrow('a string')
-      await kafka.produce('either', { value: { body: [body, 'hi'] } })
-      const [record] = await kafka.records('either')
-      expect(Buffer.from(record.valueBytes()).toString('hex', 5)).toBe('04020468690004686900')
-    },
-  )
+  test('writes bytes as bytes, and never as their base64 text', async () => {
+    const typeOf = (type) => ({ type: 'record', name: 'R', fields: [{ name: 'body', type }] })
+    await register('text-value', typeOf('string'))
+    await register('either-value', typeOf({ type: 'array', items: ['string', 'bytes'] }))
+    const body = Buffer.from('hi')
+    await expect(kafka.produce('text', { value: { body } })).rejects.toThrow('a string')
+    await expect(
+      kafka.produce('orders', { value: { body }, valueSchema: 'text-value' }),
+    ).rejects.toThrow('a string')
+    const value = { body: [body, 'hi'] }
+    await kafka.produce('either', { value }, { value, valueSchema: 'either-value' })
+    const stored = (await kafka.records('either')).map((one) =>
+      Buffer.from(one.valueBytes()).toString('hex', 5),
+    )
+    expect(stored).toEqual(['04020468690004686900', '04020468690004686900'])
+    await kafka.produce('orders', { value: { body, id } })
+    expect((await kafka.waitFor('orders')).value).toBe(
+      `{"body":${JSON.stringify(body)},"id":${id}}`,
+    )
+  })
 
   test("encodes an object with the topic's subject, and leaves strings and bytes alone", async () => {
     await register('users-value', {

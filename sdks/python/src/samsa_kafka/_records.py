@@ -160,7 +160,8 @@ def schema_json(content: object) -> object:
 
 def _schema_form(value: object) -> object:
     if isinstance(value, bytes | bytearray | memoryview):
-        return base64.b64encode(value).decode()
+        # Without the mark, a schema's string field would store the base64 text.
+        return {"$samsa.bytes": base64.b64encode(value).decode()}
     if isinstance(value, date | time):
         return value.isoformat()
     if isinstance(value, Decimal | UUID):

@@ -52,15 +52,22 @@ export function datumOf(value: unknown): Datum {
   return otherDatumOf(value, 0)
 }
 
-/** Converts all levels of a value. Bytes become base64. Throws InvalidRecord. */
-export function jsonOf(value: unknown, depth = 0): Json {
+/**
+ * Converts all levels of a value. Bytes become base64, in an object with the one member
+ * `bytesMember` if that is given. Throws InvalidRecord.
+ */
+export function jsonOf(value: unknown, bytesMember?: string, depth = 0): Json {
   checkDepth(depth)
   const datum = datumOf(value)
+  const inner = (item: unknown) => jsonOf(item, bytesMember, depth + 1)
   if (typeof datum === 'number') return new JsonNumber(String(datum))
-  if (Array.isArray(datum)) return Array.from(datum, (item) => jsonOf(item, depth + 1))
-  if (Buffer.isBuffer(datum)) return datum.toString('base64')
+  if (Array.isArray(datum)) return Array.from(datum, inner)
+  if (Buffer.isBuffer(datum)) {
+    const base64 = datum.toString('base64')
+    return bytesMember === undefined ? base64 : new Map([[bytesMember, base64]])
+  }
   if (!(datum instanceof Members)) return datum
-  return new Map(datum.names.map((name, i) => [name, jsonOf(datum.values[i], depth + 1)]))
+  return new Map(datum.names.map((name, i) => [name, inner(datum.values[i])]))
 }
 
 export function kindOf(datum: Datum): JsonKind {

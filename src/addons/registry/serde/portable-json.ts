@@ -6,8 +6,8 @@ import { type Json, JsonNumber, jsonText } from '../formats/json.ts'
 import { PLAIN } from '../formats/representation.ts'
 
 /** Serializes any value that the encoders accept, such as bigint or bytes. Throws InvalidRecord. */
-export function jsonTextOf(value: unknown): string {
-  return jsonText(jsonOf(value))
+export function jsonTextOf(value: unknown, bytesMember: string): string {
+  return jsonText(jsonOf(value, bytesMember))
 }
 
 /** Turns each decimal that a double would round into a string. Integers stay numbers. */

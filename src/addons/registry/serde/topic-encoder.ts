@@ -75,11 +75,9 @@ export class TopicEncoder {
     }
   }
 
-  /** Whether it is certain that only a record that names its schema is encoded. */
-  get hasNoSchemas(): boolean {
-    const { fixed } = this.#options
-    const hasSubject = this.#ofTopic.key !== null || this.#ofTopic.value !== null
-    return !hasSubject && fixed?.key === undefined && fixed?.value === undefined
+  /** False if it is certain that only a record that names its schema has this part encoded. */
+  mayEncode(part: Part): boolean {
+    return this.#ofTopic[part] !== null || this.#options.fixed?.[part] !== undefined
   }
 
   /** Returns the writer of the topic's subject, if that exists. Rejects with EncodingError. */

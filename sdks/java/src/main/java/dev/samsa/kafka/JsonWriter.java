@@ -44,7 +44,8 @@ final class JsonWriter {
 
   private static Object schemaForm(Object value) {
     if (value instanceof byte[] bytes) {
-      return Base64.getEncoder().encodeToString(bytes);
+      // Without the mark, a schema's string field would store the base64 text.
+      return Map.of("$samsa.bytes", Base64.getEncoder().encodeToString(bytes));
     }
     if (value instanceof Double || value instanceof Float) {
       return Double.isFinite(((Number) value).doubleValue()) ? value : value.toString();

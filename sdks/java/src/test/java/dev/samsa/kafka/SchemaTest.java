@@ -32,6 +32,13 @@ class SchemaTest {
   }
 
   @Test
+  void rejectsBytesForAStringField(TestKafka kafka) {
+    SchemaValue refund =
+        SchemaValue.of("protobuf", Map.of("reason", new byte[] {1})).message("Refund");
+    assertFails(SamsaException.class, "but is bytes", () -> kafka.produce("t", "7", refund));
+  }
+
+  @Test
   void supportsTombstonesMessagesAndLogicalTypes(TestKafka kafka) {
     String sum = "1.00000000000000000001";
     OffsetDateTime at = OffsetDateTime.parse("2030-01-31T01:00+01:00");
