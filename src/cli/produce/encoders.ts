@@ -101,7 +101,7 @@ async function namedWriter(source: Source, part: Part): Promise<SchemaWriter | u
     if (!isSchemaError(error)) throw error
     if (error.code === SUBJECT_NOT_FOUND && references.length === 0)
       throw missingSubject(subject, part)
-    const advice = referenceAdvice(error, `--${part}-reference`)
+    const advice = referenceAdvice(error, `--${part}-reference`, options['schema-registry'])
     throw new StartFailure(error.message + advice, EXIT_FAILURE, error)
   }
 }

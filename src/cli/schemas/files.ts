@@ -14,7 +14,7 @@ export async function register(run: Run): Promise<number> {
     .addVersion(registry, subject, await resolvedSchema(run))
     .catch((error: unknown) => {
       if (!isSchemaError(error)) throw error
-      const advice = referenceAdvice(error, '--reference')
+      const advice = referenceAdvice(error, '--reference', options['schema-registry'])
       throw new StartFailure(error.message + advice, EXIT_FAILURE, error)
     })
   const { id, version, isNew } = added

@@ -9,6 +9,7 @@ import type { Formats } from '../shared/record-schemas.ts'
 import { isSchemaText, schemaOfFile } from '../shared/schema-files.ts'
 
 interface Options {
+  readonly 'schema-registry': string | undefined
   readonly schema: string | undefined
   readonly type: string | undefined
   readonly reference: readonly string[]

@@ -94,14 +94,20 @@ class DecodingReader implements RecordReader {
   }
 
   async read(topic: string, batch: readonly ConsumedRecord[], max: number): Promise<ShownRecord[]> {
-    const { cache, filter, decodesKeys, keepsBytes } = this.#decoding
+    const { cache, files, filter, decodesKeys, keepsBytes } = this.#decoding
+    const hasFile = (files.key ?? files.value) !== undefined
     cache?.checkTopic(topic, this.#client?.cachedTopic(topic)?.topicId)
     const decoder = cache && new TopicDecoder(cache.records, topic)
     const shown: ShownRecord[] = []
     for (const record of batch) {
       if (shown.length >= max) break
-      if (decodesKeys) decoder?.note('key', record)
-      decoder?.note('value', record)
+      const keyHasId = decodesKeys && decoder?.note('key', record) === true
+      const valueHasId = decoder?.note('value', record) === true
+      // Most records of a project have no schema, and should be printed at full speed.
+      if (!keyHasId && !valueHasId && !hasFile) {
+        if (filter?.matches(record) ?? true) shown.push(record)
+        continue
+      }
       if (decoder?.hasMissing) await decoder.fetchMissing()
       const decoded = {
         key: decodesKeys ? this.#decode(decoder, record, 'key') : undefined,

@@ -78,12 +78,16 @@ export function unresolvedNameIn(rejection: Error): UnresolvedName | undefined {
   )
 }
 
-/** Returns the next step for a schema that was rejected for an unresolved name, or else ''. */
-export function referenceAdvice(rejection: Error, option: string): string {
+/**
+ * Returns the next step for a schema that was rejected for an unresolved name, or else ''. `url` is
+ * the value of --schema-registry, which is not repeated because it may hold a password.
+ */
+export function referenceAdvice(rejection: Error, option: string, url: string | undefined): string {
   const unresolved = unresolvedNameIn(rejection)
   if (unresolved === undefined) return ''
   const advice = ` If the schema refers to another subject, add ${option} NAME=SUBJECT.`
   if (unresolved.missingImport === undefined) return advice
   const path = shellWord(unresolved.missingImport)
-  return ` Add the imported file to this registry first, as in 'samsa schemas register ${path} --schema ${path}'.${advice}`
+  const registry = url === undefined ? '' : ' and the same --schema-registry'
+  return ` Register the imported file first, with 'samsa schemas register ${path} --schema ${path}'${registry}.${advice}`
 }
