@@ -59,7 +59,7 @@ def test_explains_what_it_cannot_convert(kafka: Kafka) -> None:
     with pytest.raises(TypeError, match="expected JSON values"):
         kafka.produce("t", object(), value_schema="avro")
     kafka.produce("t", b"\0\0\0\0\x63", key="7")
-    with pytest.raises(ValueError, match="Schema 99"):
+    with pytest.raises(ValueError, match="schema 99, which is not"):
         kafka.wait_for("t").decoded()
     with pytest.raises(ValueError, match="no schema ID"):
         kafka.wait_for("t").decoded_key()

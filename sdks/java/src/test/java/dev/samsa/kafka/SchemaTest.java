@@ -67,7 +67,7 @@ class SchemaTest {
     SchemaValue incomplete = SchemaValue.of("avro", Map.of("id", 1));
     assertFails(SamsaException.class, "subject avro", () -> kafka.produce("t", "7", incomplete));
     kafka.produce("t", "7", new byte[] {0, 0, 0, 0, 99});
-    assertFails(SamsaException.class, "Schema 99", kafka.waitFor("t")::decoded);
+    assertFails(SamsaException.class, "schema 99, which is not", kafka.waitFor("t")::decoded);
     assertFails(SamsaException.class, "Use decoded()", kafka.waitFor("t")::json);
     assertFails(SamsaException.class, "no schema ID", kafka.waitFor("t")::decodedKey);
   }
