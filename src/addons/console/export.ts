@@ -6,6 +6,11 @@ import {
   RecordCursor,
 } from '../../../protocol/records/index.ts'
 import { EARLIEST, LATEST, listOffsets, outcomeOf } from '../../client/index.ts'
+import type { DumpSource } from '../../client/records/record-json.ts'
+import { TimeMerge } from '../../client/readers/time-merge.ts'
+import { DumpSources } from '../record-files/dump-sources.ts'
+import { TopicFingerprints } from '../registry/serde/index.ts'
+import { type RecordToDecode, schemaKeyIn } from '../registry/serde/topic-decoder.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { Content, Decoded, Decoders, SearchRequest, FullRecord } from './contract.ts'
 import { RecordDecoder } from './decoding.ts'
@@ -27,6 +32,9 @@ type ExportRequest = SearchRequest & {
   readonly hasByteOrderMark?: boolean
 }
 
+/** The merge holds two chunks of each partition, so the partitions share this size. */
+const MAX_CHUNK_BYTES = 16 * 1024 * 1024
+
 export function keepDecoders(
   { schemas, options }: ClusterSession,
   decoders: Decoders,
@@ -37,8 +45,8 @@ export function keepDecoders(
 }
 
 /**
- * Yields the export one partition at a time, oldest record first, up to the end offsets at the
- * start of the export.
+ * Yields the export with its partitions merged by time, oldest record first, up to the end offsets
+ * at the start of the export.
  */
 export async function* exportRecords(
   session: ClusterSession,
@@ -60,34 +68,64 @@ export async function* exportRecords(
   session.schemas.checkTopic(topic, client)
   const ranges = partitions.map((partition) => {
     const end = ends.get(partition)!
-    return { partition, start: Math.min(Math.max(starts.get(partition)!, fromOffset), end), end }
+    const start = Math.min(Math.max(starts.get(partition)!, fromOffset), end)
+    return { partition, start, end, maxChunkBytes: Math.ceil(MAX_CHUNK_BYTES / partitions.length) }
   })
-  const lineOf = format === 'csv' ? csvLineOf : jsonLineOf
+  // Decoded text is not what the source has stored.
+  const sourcesOf = format === 'csv' || isDecoded ? undefined : await sourceFinder(session, topic)
   if (format === 'csv') yield `${request.hasByteOrderMark ? '\uFEFF' : ''}${CSV_HEAD}\n`
   yield* session.stream(async function* (own): AsyncGenerator<string> {
-    for await (const piece of readNewestFirst(own, topic, ranges, SINGLE_PASS)) {
-      const lines: string[] = []
-      for (const record of await recordsIn(session, piece, { matcher, decoding, isDecoded })) {
-        const { timestamp } = record
-        if (timestamp >= since && timestamp < until) lines.push(`${lineOf(record)}\n`)
+    const reading = { matcher, decoding, isDecoded, sourcesOf }
+    const readers = new Map(
+      ranges.map((range) => [range.partition, readNewestFirst(own, topic, [range], SINGLE_PASS)]),
+    )
+    const merge = new TimeMerge<Found>(readers.keys())
+    while (merge.awaited.size > 0) {
+      for (const partition of merge.awaited) {
+        const piece = await readers.get(partition)!.next()
+        const found = piece.done ? [] : await recordsIn(session, piece.value, reading)
+        const wanted = found.filter(({ timestamp }) => timestamp >= since && timestamp < until)
+        merge.add(partition, wanted, piece.done === true)
       }
-      if (lines.length > 0) yield lines.join('')
+      const lines = merge
+        .take()
+        .map(({ full, source }) =>
+          format === 'csv' ? csvLineOf(full) : jsonLineOf(full, source && { topic, source }),
+        )
+      if (lines.length > 0) yield `${lines.join('\n')}\n`
     }
   })
+}
+
+async function sourceFinder(session: ClusterSession, topic: string): Promise<SourcesOf> {
+  const { clusterId: cluster, topics } = await (await session.client()).metadata([topic])
+  const source = { cluster, partitions: topics[0]!.partitions.length }
+  const { records } = session.schemas
+  const sources = new DumpSources(records && new TopicFingerprints(records, topic))
+  return (stored) => sources.of(source, stored)
 }
 
 interface Reading {
   readonly matcher: Matcher | undefined
   readonly decoding: RecordDecoder
   readonly isDecoded: boolean
+  readonly sourcesOf: SourcesOf | undefined
+}
+
+type SourcesOf = (records: readonly RecordToDecode[]) => Promise<DumpSource[]>
+
+interface Found {
+  readonly timestamp: number
+  readonly full: FullRecord
+  source?: DumpSource
 }
 
 async function recordsIn(
   { codecs }: ClusterSession,
   { bytes, partition, from, to, ...fetched }: BatchChunk,
-  { matcher, decoding, isDecoded }: Reading,
-): Promise<FullRecord[]> {
-  const found: FullRecord[] = []
+  { matcher, decoding, isDecoded, sourcesOf }: Reading,
+): Promise<Found[]> {
+  const found: Found[] = []
   const batch = new BatchView(bytes)
   const cursor = new RecordCursor()
   for (let at = 0; at < bytes.length; at += nextBatch(bytes, at, bytes.length)) {
@@ -96,6 +134,7 @@ async function recordsIn(
     const borrowed = recordsOf(batch, codecs)
     const prepared = decoding.prepare(borrowed, batch.recordCount)
     const records = prepared === undefined ? borrowed : await prepared
+    const stored: RecordToDecode[] = []
     cursor.at(records, 0, records.length, batch.recordCount)
     while (cursor.next()) {
       const offset = batch.baseOffset + cursor.offsetDelta
@@ -104,17 +143,31 @@ async function recordsIn(
       if (matcher !== undefined && !matcher.matches(cursor, batch, partition, decoded)) continue
       const shown = isDecoded ? decoded : undefined
       const { key, value, headers } = decodeRecord(batch, cursor)
-      found.push({
+      const full: FullRecord = {
         partition,
         offset,
         timestamp: timestampOf(batch, cursor),
         key: textOf(shown?.('key')) ?? contentOf(key),
         value: textOf(shown?.('value')) ?? contentOf(value),
         headers: headers.map((header) => [header.key, contentOf(header.value)]),
-      })
+      }
+      if (sourcesOf) stored.push(copyOfIds({ key, value, headers }))
+      found.push({ timestamp: full.timestamp, full })
     }
+    const first = found.length - stored.length
+    for (const [i, source] of ((await sourcesOf?.(stored)) ?? []).entries())
+      found[first + i]!.source = source
   }
   return found
+}
+
+/** Copies what may be needed after a lookup, when another request has reused the borrowed bytes. */
+function copyOfIds(record: RecordToDecode): RecordToDecode {
+  const hasId = schemaKeyIn(record, 'key') ?? schemaKeyIn(record, 'value')
+  if (hasId === undefined) return { key: null, value: null, headers: [] }
+  const copy = (bytes: Uint8Array | null) => bytes && Buffer.from(bytes)
+  const headers = record.headers.map(({ key, value }) => ({ key, value: copy(value) }))
+  return { key: copy(record.key), value: copy(record.value), headers }
 }
 
 function textOf(decoded: Decoded | undefined): Content {

@@ -24,6 +24,8 @@ export interface ImportedRecord {
   readonly line: number
   /** Whether the timestamp depends on the time of the import. */
   readonly isRelative: boolean
+  /** Set if the record names its source, so that its partition is known to fit the topic. */
+  readonly isCopy?: true
 }
 
 export interface ParsedImport {

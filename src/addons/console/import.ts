@@ -7,8 +7,9 @@ import { negativeTimeMessage, ImportFormatError } from '../record-files/fields.t
 import type { FileRecord } from '../record-files/file-record.ts'
 import { parseForm } from '../record-files/form.ts'
 import { fileReader, type ReadOptions } from '../record-files/record-file.ts'
+import { CopyError, TopicCopy } from '../record-files/topic-copy.ts'
 import { avroValues } from '../registry/serde/avro-values.ts'
-import { InvalidRecord, InvalidSchema } from '../registry/serde/index.ts'
+import { findSchema, InvalidRecord, InvalidSchema } from '../registry/serde/index.ts'
 import { chooseMessage, messagesOf } from '../registry/serde/record-codec.ts'
 import { subjectOf } from '../registry/serde/schema-choice.ts'
 import { EncodingError, TopicEncoder } from '../registry/serde/topic-encoder.ts'
@@ -75,6 +76,7 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
   const nowMs = session.options.clock.now()
   const notices: string[] = []
   const encoder = importEncoder(session, file.topic, notices)
+  const copy = importCopy(session, file.topic, encoder, notices)
   const schemaTypes = format === 'table' ? await columnTypes(encoder) : undefined
   const warn: Warn = (message, line) => notices.push(`Line ${line}: ${message}`)
   const onColumns = (names: readonly string[]): void => void notices.push(columnsNotice(names))
@@ -103,7 +105,7 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
       const records: ImportedRecord[] = []
       for (const entry of nextRecords()) {
         records.push(
-          importedRecord(format === 'lines' ? entry : await encoded(entry, encoder), nowMs),
+          importedRecord(format === 'lines' ? entry : await encoded(entry, encoder, copy), nowMs),
         )
       }
       return { records, notices: notices.splice(0), hasMore: entries !== undefined }
@@ -132,6 +134,28 @@ function importEncoder(
   })
 }
 
+function importCopy(
+  session: ClusterSession,
+  topic: string,
+  encoder: TopicEncoder,
+  notices: string[],
+): TopicCopy {
+  const registry = session.schemas.records?.registry
+  return new TopicCopy({
+    topic,
+    encoder,
+    findSchema: registry && ((wanted) => findSchema(registry, wanted)),
+    async lookUpTarget() {
+      const client = await session.client()
+      client.invalidateTopic(topic)
+      const { length: partitions } = (await client.topic(topic)).partitions
+      return { partitions, cluster: (await client.metadata([])).clusterId }
+    },
+    registryAdvice: NO_REGISTRY,
+    onMove: (notice) => notices.push(notice),
+  })
+}
+
 /** Returns the types of a table's columns, if the topic has a subject. */
 async function columnTypes(encoder: TopicEncoder): Promise<ReadOptions['schemaTypes']> {
   const writer = await encoder.topicWriter('value').catch((error: unknown) => {
@@ -141,14 +165,21 @@ async function columnTypes(encoder: TopicEncoder): Promise<ReadOptions['schemaTy
 }
 
 /** Rejects with ImportFormatError. */
-async function encoded(entry: FileRecord, encoder: TopicEncoder): Promise<FileRecord> {
-  await encoder.prepare(entry)
+async function encoded(
+  entry: FileRecord,
+  encoder: TopicEncoder,
+  copy: TopicCopy,
+): Promise<FileRecord> {
+  await (entry.source ? copy : encoder).prepare(entry)
   try {
-    const { key, value, headers } = encoder.encode(entry, entry.isText)
+    const { key, value, headers, partition } = entry.source
+      ? copy.convert(entry)
+      : { ...encoder.encode(entry, entry.isText), partition: entry.partition }
     const field = (bytes: Uint8Array | null) => ({ bytes, json: undefined, isDecoded: false })
-    return { ...entry, key: field(key), value: field(value), headers }
+    return { ...entry, key: field(key), value: field(value), headers, partition }
   } catch (error) {
-    throw error instanceof EncodingError ? new ImportFormatError(error.message, entry.line) : error
+    if (!(error instanceof EncodingError || error instanceof CopyError)) throw error
+    throw new ImportFormatError(error.message, entry.line)
   }
 }
 
@@ -164,5 +195,5 @@ function importedRecord(entry: FileRecord, nowMs: number): ImportedRecord {
     partition,
     timestamp: isRelative && entry.timestamp === 0 ? null : timestamp,
   }
-  return { draft, line, isRelative }
+  return { draft, line, isRelative, ...(entry.source && { isCopy: true }) }
 }

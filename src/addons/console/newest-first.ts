@@ -15,6 +15,8 @@ export interface Range {
   readonly partition: number
   readonly start: number
   readonly end: number
+  /** Lowers the size of a chunk, for a caller that reads many ranges at once. */
+  readonly maxChunkBytes?: number
 }
 
 /** A chunk of record batches. Only the records with offsets in [from, to) belong to it. */
@@ -42,6 +44,7 @@ interface Step {
 
 interface PartitionScan {
   readonly partition: number
+  readonly maxChunkBytes: number
   start: number
   /** All offsets from this one upward have been read. */
   top: number
@@ -75,8 +78,15 @@ export async function* readNewestFirst(
 ): AsyncGenerator<BatchChunk> {
   const scans = ranges
     .filter(({ start, end }) => start < end)
-    .map(({ partition, start, end }): PartitionScan => {
-      return { partition, start, top: end, step: null, bytesPerOffset: INITIAL_BYTES_PER_OFFSET }
+    .map(({ partition, start, end, maxChunkBytes = CHUNK_BYTES }): PartitionScan => {
+      return {
+        partition,
+        maxChunkBytes,
+        start,
+        top: end,
+        step: null,
+        bytesPerOffset: INITIAL_BYTES_PER_OFFSET,
+      }
     })
   let reading = startNextFetch(client, { topic, lanes: scans, stepBytes })
   while (reading !== undefined) {
@@ -118,12 +128,12 @@ function startNextFetch(
 async function fetchNext(
   client: Client,
   topic: string,
-  { partition, bytesPerOffset }: PartitionScan,
+  { partition, bytesPerOffset, maxChunkBytes }: PartitionScan,
   { at, to, isUndecided }: Step,
 ): Promise<FetchedBatches> {
   const found = await client.topic(topic)
   const expected = Math.ceil((to - at) * bytesPerOffset)
-  const maxBytes = Math.max(MIN_CHUNK_BYTES, Math.min(CHUNK_BYTES, expected))
+  const maxBytes = Math.max(MIN_CHUNK_BYTES, Math.min(CHUNK_BYTES, maxChunkBytes, expected))
   const limits = { maxWaitMs: 0, maxBytes, partitionMaxBytes: maxBytes, committed: !isUndecided }
   const wanted = new Map([[partition, at]])
   const responses = await fetchBatches(client, { topic: found, wanted }, limits)

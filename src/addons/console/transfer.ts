@@ -7,15 +7,21 @@ export type TransferFormat = 'jsonl' | 'csv'
 
 export const CSV_HEAD = 'partition,offset,timestamp,key,value,headers'
 
-export function jsonLineOf(record: FullRecord): string {
+/** `origin` has the fields `topic` and `source`. */
+export function jsonLineOf(
+  record: FullRecord,
+  origin?: { readonly topic: string; readonly source: object },
+): string {
   const { partition, offset, timestamp, key, value, headers } = record
   const shown = {
+    topic: origin?.topic,
     partition,
     offset,
     timestamp,
     key: plainOf(key),
     value: plainOf(value),
     headers: headers.map(([name, content]) => [name, plainOf(content)]),
+    source: origin?.source,
   }
   return JSON.stringify(shown)
 }

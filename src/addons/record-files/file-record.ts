@@ -1,6 +1,7 @@
 // A record as a file describes it, before a schema has encoded its key and value.
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import {
+  type DumpSource,
   isRecordJsonError,
   type ParsedField,
   parseRecordJson,
@@ -19,6 +20,7 @@ export interface FileRecord extends RecordTime {
   readonly value: ParsedField
   readonly headers: readonly RecordHeader[]
   readonly partition: number | null
+  readonly source?: DumpSource | undefined
   /** The value as an Avro container file stores it. */
   readonly avro?: { readonly schema: string; readonly bytes: Uint8Array }
 }
@@ -33,9 +35,18 @@ export function recordOfJson(
   isLoose = false,
 ): FileRecord | ImportFormatError {
   try {
-    const { key, value, headers, partition = null, timestamp } = parseRecordJson(text)
+    const { key, value, headers, partition = null, timestamp, source } = parseRecordJson(text)
     return orError(line, () => {
-      return { line, isText: false, key, value, headers, partition, ...recordTimeIn(timestamp) }
+      return {
+        line,
+        isText: false,
+        key,
+        value,
+        headers,
+        partition,
+        source,
+        ...recordTimeIn(timestamp),
+      }
     })
   } catch (error) {
     if (!isRecordJsonError(error)) throw error

@@ -19,6 +19,7 @@ import type { RestHandler } from '../../net/rest/exchange.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import { Coordinator } from '../../client/connection/coordinator.ts'
 import { createMissingUsers, createSeedAcls } from './access.ts'
+import { placeCopies, placeCopiesIn } from './copied-partitions.ts'
 import { forEachTopic } from './each-topic.ts'
 import { Markers } from './markers.ts'
 import { fillTopic, migrateTopic, type TopicOutcome } from './migration.ts'
@@ -82,7 +83,10 @@ export async function applySeed(
   // Schemas come first, because the registry may reject one that has changed.
   const schemas = await registerSchemas(options.registry!, seed, options)
   if (seed.schemas.length > 0) setSchemaIds(seed, schemas.ids)
+  // A reload must not delete topics for a seed whose offsets are then rejected.
+  if (options.beforeTopics && seed.offsets.length > 0) placeCopies(seed)
   await options.beforeTopics?.()
+  seed = await placeCopiesIn(client, seed)
   const created = await createMissingTopics(client, seed.topics, options)
   if (!options.isDryRun) await options.syncMetadata?.()
   const requests = new TopicRequests(client)

@@ -43,7 +43,8 @@ export async function recordLines(
       if (bytes === null) continue
       const header = schemaHeader(headers, part)
       const hasId = schemaKeyOf(bytes, header) !== undefined
-      if (hasId) decoded[part] = await schemas?.decode(`${topic}-${part}`, bytes, header)
+      if (hasId)
+        decoded[part] = await schemas?.decode(`${topic}-${part}`, bytes, header, part === 'key')
       const mayBeLong = bytes.length === LONG_BYTES && !header && !hasSubject[part]
       if (decoded[part] && mayBeLong && (await hasLongs(part))) decoded[part] = undefined
       if (decoded[part] !== undefined) {

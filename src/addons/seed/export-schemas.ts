@@ -70,6 +70,7 @@ export class SchemaExport {
     subject: string,
     bytes: Uint8Array,
     header: Uint8Array | undefined,
+    isKey = false,
   ): Promise<{ readonly json: string; readonly schema: object } | undefined> {
     const key = schemaKeyOf(bytes, header)!
     if (this.#unknownIds.has(`${key} ${subject}`)) return undefined
@@ -81,13 +82,16 @@ export class SchemaExport {
       if (selector === undefined) return undefined
       const message = type === 'PROTOBUF' ? name : undefined
       const writer = this.#records.writer(await this.#registry.schema(key, subject), message)
-      if (!this.#isLossy && canEncode(writer, json)) {
-        return { json, schema: { ...selector, message } }
-      }
+      const encoded = this.#isLossy ? undefined : encodedOrNothing(writer, json)
+      // Seeding compares a key's new ID with this one, to see whether the key has the same hash.
+      const keyId = isKey && header === undefined ? id : undefined
+      // A key must keep its bytes, because they are its identity.
+      if (encoded !== undefined && (keyId === undefined || encoded.equals(bytes)))
+        return { json, schema: { ...selector, message, id: keyId } }
       // Protobuf's message indexes follow the ID, also in a header.
       const rest = (header ?? bytes).subarray(prefixLength(key))
       const base64 = Buffer.concat(header ? [rest, bytes] : [rest]).toString('base64')
-      return { json: JSON.stringify({ base64 }), schema: { ...selector, encoded: true } }
+      return { json: JSON.stringify({ base64 }), schema: { ...selector, encoded: true, id: keyId } }
     } catch (error) {
       if (error instanceof RegistryError && error.status === 404)
         this.#unknownIds.add(`${key} ${subject}`)
@@ -179,13 +183,12 @@ export class SchemaExport {
   }
 }
 
-function canEncode(writer: RecordWriter, json: string): boolean {
+function encodedOrNothing(writer: RecordWriter, json: string): Buffer | undefined {
   try {
-    writer.encode(json)
-    return true
+    return writer.encode(json)
   } catch (error) {
     if ((error as Error).name !== 'InvalidRecord') throw error
-    return false
+    return undefined
   }
 }
 

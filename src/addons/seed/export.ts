@@ -1,5 +1,5 @@
 // Reads topics, records, group offsets, schemas and ACLs from a cluster, and writes the files of a
-// seed folder. The result depends neither on offsets nor on schema IDs, which seeding changes.
+// seed folder. Each topic with records names its source, which copied-partitions.ts needs.
 import { binarySearch } from '../../../base/arrays.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
@@ -8,6 +8,11 @@ import type { ConsumedRecord } from '../../client/readers/consume.ts'
 import { hasCode, KafkaError } from '../../client/errors.ts'
 import { committedOffsets, type GroupOffsets } from '../../client/admin/group-offsets.ts'
 import type { DescribedConfigs } from '../../client/admin/configs.ts'
+import {
+  type Partitioner,
+  PARTITIONERS,
+  partitionOfKey,
+} from '../../client/producer/partitioner.ts'
 import type { RangeReader } from '../../client/readers/range-reader.ts'
 import { finishAll, topicBatches } from '../../client/admin/topic-batches.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
@@ -58,6 +63,7 @@ export async function exportSeed(client: Client, options: ExportOptions): Promis
   const schemas = options.registry && (await SchemaExport.open(options.registry, options.warn))
   // Read the offsets before the records, so that no offset is after the end of the export.
   const committed = await groupOffsetsOf(client, options.warn)
+  const { clusterId: cluster } = await client.metadata([])
   const topics = new Map<string, object>()
   const groups = new Map<string, { readonly offsets: Map<string, Map<number, number>> }>()
   const withoutSubject: (readonly [topic: string, part: 'key' | 'value'])[] = []
@@ -69,12 +75,16 @@ export async function exportSeed(client: Client, options: ExportOptions): Promis
       if (!hasSubject[part]) withoutSubject.push([name, part])
     }
     const positions = ranges.map((range) => positionsIn(range, committed))
-    const topic = { name, config, ranges, reader, hasSubject, positions }
+    const partitioners = new Set(PARTITIONERS)
+    const topic = { name, config, ranges, reader, hasSubject, positions, partitioners }
     const records = await writeRecords(topic, { ...options, client, files, schemas })
+    const [partitioner = 'murmur2'] = partitioners
+    const source = { ...(cluster !== null && { cluster }), partitions: ranges.length }
     topics.set(name, {
       partitions: ranges.length,
+      ...(partitioner !== 'murmur2' && { partitioner }),
       ...(config.size > 0 && { config: sortedByKey(config) }),
-      ...(records > 0 && { records: files.pathsOf(name) }),
+      ...(records > 0 && { source, records: files.pathsOf(name) }),
     })
     for (const { group, partition, seeded } of positions.flat()) {
       if (!groups.has(group)) groups.set(group, { offsets: new Map() })
@@ -143,6 +153,8 @@ interface SourceTopic {
   readonly hasSubject: Readonly<Record<'key' | 'value', boolean>>
   /** The groups' positions in each partition. */
   readonly positions: readonly (readonly GroupPosition[])[]
+  /** The hashes that explain the partitions of all keys so far. */
+  readonly partitioners: Set<Partitioner>
 }
 
 interface RunningExport extends Pick<ExportOptions, 'warn' | 'isRaw'> {
@@ -151,9 +163,9 @@ interface RunningExport extends Pick<ExportOptions, 'warn' | 'isRaw'> {
   readonly schemas: SchemaExport | undefined
 }
 
-/** Returns the number of records. Updates the topic's `config` and `positions` to match them. */
+/** Returns the number of records. Updates `config`, `positions` and `partitioners` to match them. */
 async function writeRecords(
-  { name, config, ranges, reader, hasSubject, positions }: SourceTopic,
+  { name, config, ranges, reader, hasSubject, positions, partitioners }: SourceTopic,
   { client, files, schemas, warn, isRaw }: RunningExport,
 ): Promise<number> {
   const needsKey = String(config.get('cleanup.policy') ?? '').includes('compact')
@@ -176,6 +188,11 @@ async function writeRecords(
       const topic = { name, hasSubject, undecoded }
       files.addLines(name, await recordLines(topic, records, schemas, hasLongs))
       advance(positions[range.partition]!, records)
+      for (const hash of partitioners) {
+        const fits = ({ key }: ConsumedRecord) =>
+          key === null || partitionOfKey(key, ranges.length, hash) === range.partition
+        if (!records.every(fits)) partitioners.delete(hash)
+      }
       count += records.length
       keyless += read.length - records.length
     }

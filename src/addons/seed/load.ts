@@ -10,11 +10,13 @@ import { loadConfig } from '../../config/load.ts'
 import { rewrapFailure } from '../../../base/failure-kind.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { validateTopicConfig, validateTopicConfigs } from '../../config/topic.ts'
-import { subjectOf } from '../registry/serde/schema-choice.ts'
+import { PARTS, subjectOf } from '../registry/serde/schema-choice.ts'
 import { readAcls, readUsers } from './access-fields.ts'
+import { hasCopies } from './copied-partitions.ts'
+import { CopiedSchemas } from './copied-schemas.ts'
 import { type Field, parseYaml, suggestion } from './field.ts'
 import { SeedFolder, textOfFile } from './folder.ts'
-import { splitByPartition } from './partitioning.ts'
+import { fitsPartitions, splitByPartition } from './partitioning.ts'
 import { RecordLoader, type TopicRules } from './record-loader.ts'
 import { rejectSourceFields } from './record-source.ts'
 import { SchemaCatalog } from './schema-catalog.ts'
@@ -47,6 +49,7 @@ const TOPIC_FIELDS = [
   'records',
   'keySchema',
   'valueSchema',
+  'source',
 ] as const
 /** The maximum number of partitions that the controller creates in one request. */
 const MAX_PARTITIONS = 10_000
@@ -144,9 +147,16 @@ async function readTopic(
     config.has('message.timestamp.before.max.ms') ||
     (!config.has('message.timestamp.type') && setting('message.timestamp.type') === 'LogAppendTime')
   const valueSchema = catalog.topicDefault(fields.valueSchema, subjectOf(name, 'value'))
+  const source = fields.source?.fields(['cluster', 'partitions'])
+  const sourcePartitions = fields.source
+    ?.required('partitions', source!.partitions)
+    .integer(1, MAX_PARTITIONS)
+  const rawParts = PARTS.filter((part) => fields[`${part}Schema`]?.isEmpty)
   const rules: TopicRules = {
     name,
     partitions,
+    sourcePartitions,
+    copiedSchemas: new CopiedSchemas(catalog, name, rawParts),
     isCompacted: setting('cleanup.policy').includes('compact'),
     maxBatchBytes: Number(setting('max.message.bytes')),
     maxFutureMs: Number(setting('message.timestamp.after.max.ms')),
@@ -159,6 +169,7 @@ async function readTopic(
     name,
     folder,
     partitions,
+    sourcePartitions,
     replicationFactor: fields.replicas?.integer(1, MAX_REPLICAS),
     partitioner: fields.partitioner?.oneOf(PARTITIONERS),
     config,
@@ -205,10 +216,15 @@ function readOffsets(
 }
 
 /** Returns the highest offset that a group can have in each partition. */
-function maxOffsetsOf({ data, partitions, partitioner }: SeedTopic): number[] {
+function maxOffsetsOf(topic: SeedTopic): number[] {
+  const { data, partitioner, sourcePartitions, partitions: declared } = topic
+  const partitions = sourcePartitions ?? declared
   const records = data?.records ?? []
   // The partition of an encoded key depends on its schema ID, which is not known yet.
-  const isKnown = records.every((each) => each.keySchema === undefined || each.partition !== null)
+  const isKnown =
+    records.every((each) => each.keySchema === undefined || each.partition !== null) &&
+    fitsPartitions(records, partitions) &&
+    (sourcePartitions !== undefined || !hasCopies(topic))
   if (!isKnown) return Array.from({ length: partitions }, () => records.length)
   return splitByPartition(records, partitions, partitioner).map((part) => part.length)
 }

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { isObject } from '../../../base/built-in-types.ts'
 import { randomOf } from '../../../base/random.ts'
 import { buildBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/index.ts'
+import { sourceKeyIdOf } from '../record-files/copies.ts'
 import type { Warn } from '../record-files/entry.ts'
 import {
   ImportFormatError,
@@ -12,6 +13,7 @@ import {
 import { innerArrayAdvice } from '../record-files/inner-array.ts'
 import { chooseSchema, encodeJson, type Part } from '../registry/serde/schema-choice.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
+import type { CopiedSchemas } from './copied-schemas.ts'
 import { type Field, suggestion } from './field.ts'
 import type { Formats } from './compatibility.ts'
 import { type FileRecord, recordOfJson } from '../record-files/file-record.ts'
@@ -25,6 +27,7 @@ import type { Encoder, SchemaCatalog } from './schema-catalog.ts'
 import {
   type Generation,
   MAX_SEED_BYTES,
+  type RecordOrigin,
   type SeedRecord,
   type SeedSchema,
   type TopicData,
@@ -33,6 +36,8 @@ import {
 export interface TopicRules {
   readonly name: string
   readonly partitions: number
+  readonly sourcePartitions: number | undefined
+  readonly copiedSchemas: CopiedSchemas
   readonly isCompacted: boolean
   readonly maxBatchBytes: number
   /** The topic's `message.timestamp.after.max.ms`. */
@@ -82,6 +87,7 @@ export class RecordLoader {
   readonly #topics = new Map<string, TopicData>()
   readonly #countLimit = recordCountLimit()
   #count = 0
+  #lastOrigin: RecordOrigin | undefined
   #generatedBytes = 0
 
   constructor(folder: SeedFolder, catalog: SchemaCatalog, options: LoaderOptions) {
@@ -216,7 +222,9 @@ export class RecordLoader {
     return this.#encodeRecord(entry, rules, ownSchema)
   }
 
-  #encodeRecord(entry: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
+  #encodeRecord(given: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
+    const origin = this.#originOf(given, rules)
+    const entry = rules.copiedSchemas.named(given)
     const { key, value, headers, partition, timestamp, isRelative } = entry
     const keyEncoder = this.#encoderOf(entry, 'key', rules.keySchema)
     const valueEncoder = this.#encoderOf(entry, 'value', rules.valueSchema)
@@ -230,9 +238,20 @@ export class RecordLoader {
       isRelative,
       keySchema: keyEncoder?.schema,
       valueSchema: ownSchema ?? valueEncoder?.schema,
+      ...(origin && { origin }),
     }
     check(entry, record, rules, this.#options.nowMs)
     return record
+  }
+
+  /** Consecutive records share the object, because a seed is held in memory. */
+  #originOf(entry: FileRecord, rules: TopicRules): RecordOrigin | undefined {
+    const partitions = entry.source?.partitions ?? rules.sourcePartitions
+    if (partitions === undefined || entry.partition === null) return undefined
+    const keyId = sourceKeyIdOf(entry)
+    const last = this.#lastOrigin
+    const isSame = last?.partitions === partitions && last.keyId === keyId
+    return isSame ? last : (this.#lastOrigin = { partitions, keyId })
   }
 
   /**
@@ -323,7 +342,12 @@ function encode(entry: FileRecord, part: Part, encoder: Encoder): Buffer {
 }
 
 function check(entry: FileRecord, record: SeedRecord, rules: TopicRules, nowMs: number): void {
-  const { partitions, maxBatchBytes, maxFutureMs, maxPastMs } = rules
+  const { maxBatchBytes, maxFutureMs, maxPastMs } = rules
+  const { partitions } = record.origin ?? rules
+  if (record.origin !== undefined && record.partition! >= partitions) {
+    const problem = `Invalid partition ${record.partition}: expected one of the source's partitions`
+    fail(entry, 'partition', `${problem}, 0 to ${partitions - 1}.`)
+  }
   if (record.partition !== null && record.partition >= partitions) {
     fail(
       entry,

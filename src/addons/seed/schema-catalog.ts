@@ -44,6 +44,7 @@ export class SchemaCatalog {
   /** The schemas that were taken from Avro files, by the item that names the file. */
   readonly #avroFileSchemas = new Map<Field, SeedSchema>()
   readonly #encoders = new Map<string, Encoder>()
+  #byFingerprint: Map<string, SeedSchema[]> | undefined
 
   private constructor(folder: SeedFolder, formats: Formats | undefined, like: string | undefined) {
     this.#validatesAvro = !isLikeVersion7(like)
@@ -106,6 +107,22 @@ export class SchemaCatalog {
     const columnTypes = () => columnTypesOf(this.#formats!, schema.parsed, selector.message)
     this.#encoders.set(key, { selector, schema, encode, columnTypes })
     return this.#encoders.get(key)!
+  }
+
+  /** Finds a declared schema by its fingerprint, if possible in the subject `preferred`. */
+  selectorOf(fingerprint: string, preferred: string): SchemaSelector | undefined {
+    this.#byFingerprint ??= Map.groupBy(
+      this.schemas.filter(({ subject }) => this.#declared.has(subject)),
+      ({ parsed }) => this.#formats!.fingerprintOf(parsed),
+    )
+    const candidates = this.#byFingerprint.get(fingerprint) ?? []
+    const schema = candidates.find(({ subject }) => subject === preferred) ?? candidates[0]
+    if (schema === undefined) return undefined
+    const { subject } = schema
+    const index = this.#declared
+      .get(subject)!
+      .findIndex((each) => this.#loaded.get(each) === schema)
+    return { subject, version: index + 1 }
   }
 
   async formats(): Promise<Formats> {

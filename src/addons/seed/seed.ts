@@ -44,6 +44,8 @@ export interface SeedTopic {
   /** The seed folder that declares the topic. Undefined for a topic from the command line. */
   readonly folder?: string | undefined
   readonly partitions: number
+  /** The partition count of an exported topic's source, to which the groups' offsets refer. */
+  readonly sourcePartitions?: number | undefined
   /** The hash that maps keys to partitions. Default: murmur2. */
   readonly partitioner?: Partitioner | undefined
   /** Default: the broker's `default.replication.factor`. */
@@ -81,6 +83,15 @@ export interface SeedRecord {
   /** The schema that encoded the key. Its ID is filled in after registration. */
   readonly keySchema: SeedSchema | undefined
   readonly valueSchema: SeedSchema | undefined
+  /** Set if the record or its topic names its source. */
+  readonly origin?: RecordOrigin | undefined
+}
+
+/** The facts on which a record's partition in its source depended. */
+export interface RecordOrigin {
+  readonly partitions: number
+  /** The schema ID with which the key started, if any. */
+  readonly keyId: number | string | undefined
 }
 
 export interface SeedSchema {

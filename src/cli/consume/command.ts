@@ -27,6 +27,7 @@ import {
   selectTopics,
   topicMatcher,
 } from './selection.ts'
+import { Sources } from './sources.ts'
 import { findStartOffsets, isStartingPoint, parseStart } from './start.ts'
 import { lineTemplate, parseTemplate, type Template } from './template.ts'
 
@@ -69,7 +70,7 @@ export const consumeDeclaration = {
     wait: { type: 'boolean', doc: 'Wait for the topic if it does not exist yet' },
     json: {
       type: 'boolean',
-      doc: 'Print each record as JSON, with its topic, partition, offset, timestamp, key and headers',
+      doc: 'Print each record as JSON, with its topic, partition, offset, timestamp, key, headers and source',
     },
     format: {
       type: 'string',
@@ -142,13 +143,13 @@ export async function consume(context: CommandContext, words: readonly string[])
   const format = formatOf(options)
   const follow = options.follow || start === 'latest'
   const filter = await parseFilter(context, options, follow)
+  const decoding = await readerOptions(context, options)
   const reader = await recordReader(
     context,
-    await readerOptions(context, options),
+    decoding,
     format === 'json' || format.showsKeys,
     filter,
   )
-  const printer = new Printer(context, { reader, filter, format, max })
   const stopping = new AbortController()
   // A signal handler cannot run while a regular expression backtracks, so Ctrl-C would do nothing.
   if (filter?.mayBacktrack !== true) void stopSignalWithHint(context).then(() => stopping.abort())
@@ -157,6 +158,8 @@ export async function consume(context: CommandContext, words: readonly string[])
   const connected = withCommandConfig(context, options['command-config'])
   return withClient(connected, options['bootstrap-server'], async (client) => {
     reader.watch(client)
+    const sources = new Sources(context, client, decoding['schema-registry'])
+    const printer = new Printer(context, { reader, filter, format, sources, max })
     const reading = { context, client, printer, selection, start, follow, wait, committed, signal }
     try {
       const topics = await selectTopics(reading)

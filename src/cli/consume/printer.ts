@@ -1,17 +1,19 @@
 // Prints the records of `samsa consume` as text or JSON, and counts them for --max.
 import { Writer } from '../../../protocol/wire/writer.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
-import { writeRecordJson } from '../../client/records/record-json.ts'
+import { type DumpSource, writeRecordJson } from '../../client/records/record-json.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { RecordReader, ShownRecord } from '../shared/record-reader.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
 import type { Filter } from './filter.ts'
+import type { Sources } from './sources.ts'
 import { type Template, writeRecord } from './template.ts'
 
 export interface PrinterOptions {
   readonly reader: RecordReader
   readonly filter: Filter | undefined
   readonly format: Template | 'json'
+  readonly sources: Sources
   readonly max: number
 }
 
@@ -45,7 +47,9 @@ export class Printer {
     const shown = await this.#options.reader.read(topic, records, this.left)
     if (shown.length > 0) {
       this.#isSilent = false
-      printUntrusted(this.#context, this.#format(topic, shown))
+      const { format, sources } = this.#options
+      const found = format === 'json' ? await sources.of(topic, shown) : []
+      printUntrusted(this.#context, this.#format(topic, shown, found))
     }
     this.left -= shown.length
     this.#options.filter?.showProgress()
@@ -64,14 +68,25 @@ export class Printer {
     this.#isSilent = false
   }
 
-  #format(topic: string, records: readonly ShownRecord[]): Buffer {
+  #format(topic: string, records: readonly ShownRecord[], sources: readonly DumpSource[]): Buffer {
     const { format } = this.#options
     const out = this.#output
-    for (const record of records) {
+    for (let i = 0; i < records.length; i++) {
+      const record = records[i]!
       if (format !== 'json') writeRecord(out, format, record, topic)
       else {
         const { partition, offset, timestamp, key, value, headers, decoded } = record
-        writeRecordJson(out, { topic, partition, offset, timestamp, key, value, headers, decoded })
+        writeRecordJson(out, {
+          topic,
+          partition,
+          offset,
+          timestamp,
+          key,
+          value,
+          headers,
+          decoded,
+          source: sources[i],
+        })
       }
     }
     return out.takeBytes()

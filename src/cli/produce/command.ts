@@ -16,9 +16,11 @@ import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { shellWord } from '../shared/hints.ts'
 import { pairOption } from '../shared/option-values.ts'
 import { WRITING_OPTIONS } from '../shared/record-schemas.ts'
+import { notice } from '../shared/notice.ts'
 import { sendInput } from '../shared/send-input.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
 import { PRODUCE_ALIASES } from './aliases.ts'
+import { topicCopyOf } from './copy.ts'
 import { DeferredStop } from './deferred-stop.ts'
 import { openEncoders } from './encoders.ts'
 import { checkFile } from './file-check.ts'
@@ -58,7 +60,11 @@ export const produceDeclaration = {
       type: 'boolean',
       doc:
         "Read each line as a JSON record, as 'samsa consume --json' prints it, and keep its key, " +
-        'value, headers, partition and timestamp',
+        'value, headers, timestamp, schemas and, if the topic fits its source, its partition',
+    },
+    raw: {
+      type: 'boolean',
+      doc: "Keep the schema IDs in a dump's keys and values, even if it is from another registry",
     },
     partition: {
       type: 'string',
@@ -123,6 +129,8 @@ export async function produce(context: CommandContext, words: readonly string[])
   const generation = generationOf(context, options)
   const form = generation ? undefined : formOf(options)
   const readsLines = (generation ?? form) === undefined
+  const mayBeDump = options.json || form?.format === 'records'
+  const hasTimes = options.json || hasOwnTimestamps(form) || generation?.startMs !== undefined
   const placeRecord = recordOptions(options)
   const sending = senderOptions(context, options, generation ? 'record' : 'line')
   const stop = new DeferredStop(context)
@@ -130,7 +138,7 @@ export async function produce(context: CommandContext, words: readonly string[])
     withCommandConfig(context, options['command-config']),
     options['bootstrap-server'],
     async (client: Client) => {
-      const encoders = await openEncoders(context, { topic, options, impliedRegistry })
+      const encoders = await openEncoders(context, { topic, options, impliedRegistry, mayBeDump })
       const { writers } = encoders
       const applyOptions = await withFixedKey(placeRecord, options.key, encoders)
       const lookUpLimits = () => topicLimitsOf(client, topic, sending.compression)
@@ -141,11 +149,7 @@ export async function produce(context: CommandContext, words: readonly string[])
       const partitioning = { partitioner: sending.partitioner, roundRobin: sending.roundRobinStart }
       const destination = { client, topic, partitioning, applyOptions }
       const send = async (input: Batches, preview?: Preview): Promise<number> => {
-        const hasTimestamps =
-          options.json || (form && hasOwnTimestamps(form)) || generation?.startMs !== undefined
-        const batches = hasTimestamps
-          ? await withTimestampCheck(destination, input, preview)
-          : input
+        const batches = hasTimes ? await withTimestampCheck(destination, input, preview) : input
         const sender = new Sender(context, client, topic, sending)
         try {
           for await (const batch of batches) {
@@ -165,11 +169,19 @@ export async function produce(context: CommandContext, words: readonly string[])
           generatedPreview(generation),
         )
       const reading = { encoders, lookUpSizeLimit, outcome }
-      const read = (from: CommandContext, deferred = new DeferredStop(from)): Batches =>
-        form
-          ? fileRecords(from, form, { ...reading, stop: deferred })
-          : lineRecords(from, options, reading)
-      if (form) await checkFile(context, form, { ...reading, lookUpLimits, applyOptions })
+      const copying = { topic, encoders, isRaw: options.raw }
+      const read = (from: CommandContext, deferred = new DeferredStop(from)): Batches => {
+        const onMove = (text: string) => options.partition ?? from.error(notice(text))
+        const how = { ...reading, copy: topicCopyOf(client, { ...copying, onMove }) }
+        return form
+          ? fileRecords(from, form, { ...how, stop: deferred })
+          : lineRecords(from, options, how)
+      }
+      if (form || options.json) {
+        const lookUpPartitions = async () => (await lookUpLimits()).partitions
+        const copy = topicCopyOf(client, { ...copying, lookUpPartitions })
+        await checkFile(context, form, { ...reading, copy, lookUpLimits, applyOptions })
+      }
       const again = previewContext(context)
       if (form || !context.isInteractive) return send(read(context, stop), again && read(again))
       context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)
@@ -186,7 +198,9 @@ function checkKeyOptions(options: Options): void {
   checkKey(options)
 }
 
-function hasOwnTimestamps({ format = 'records', timestampField }: RecordForm): boolean {
+function hasOwnTimestamps(form: RecordForm | undefined): boolean {
+  if (form === undefined) return false
+  const { format = 'records', timestampField } = form
   return timestampField !== undefined || !['table', 'values', 'lines', 'avro'].includes(format)
 }
 

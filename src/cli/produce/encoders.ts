@@ -1,5 +1,6 @@
 // Turns the schema options of `samsa produce` into the encoder of its topic.
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import type { TopicCopyOptions } from '../../addons/record-files/topic-copy.ts'
 import type { RegisteredSchema, RegistryClient } from '../../addons/registry/serde/index.ts'
 import { type Part, subjectOf } from '../../addons/registry/serde/schema-choice.ts'
 import { isSchemaError, SUBJECT_NOT_FOUND } from '../../addons/registry/serde/schema-errors.ts'
@@ -18,6 +19,10 @@ export interface Encoders {
   readonly topic: TopicEncoder
   /** The schemas that are known before the first record, for tables and generated records. */
   readonly writers: SchemaWriters
+  /** Undefined without a registry. */
+  readonly findSchema?: TopicCopyOptions['findSchema']
+  /** Set if the values need a subject that does not exist, unless they name their source. */
+  readonly missingSubject?: StartFailure | undefined
 }
 
 interface Settings {
@@ -25,6 +30,8 @@ interface Settings {
   readonly options: SchemaOptions
   /** The URL of the broker's own registry, if no option has asked for a schema. */
   readonly impliedRegistry: string | undefined
+  /** Whether the input can be a dump, whose records bring their own schemas. */
+  readonly mayBeDump?: boolean
 }
 
 const NO_REGISTRY =
@@ -58,7 +65,15 @@ export async function openEncoders(context: CommandContext, settings: Settings):
     onTopicSchema: (part, { registered }) => checkRules(source, subjectOf(topic, part), registered),
   })
   const value = fixed.value ?? (await latestWriter(source, encoder, impliedRegistry !== undefined))
-  return { topic: encoder, writers: { key: fixed.key, value } }
+  const isMissing = value === undefined && impliedRegistry === undefined
+  const missing = isMissing ? missingSubject(subjectOf(topic, 'value'), 'value') : undefined
+  if (missing !== undefined && !settings.mayBeDump) throw missing
+  return {
+    topic: encoder,
+    writers: { key: fixed.key, value },
+    findSchema: (wanted) => formats.findSchema(registry, wanted),
+    missingSubject: missing,
+  }
 }
 
 interface Source {
@@ -75,9 +90,7 @@ async function latestWriter(source: Source, encoder: TopicEncoder, isImplied: bo
     const advice = isImplied ? ' To send the lines unchanged, pass --format lines.' : ''
     throw new StartFailure(error.reason.message + advice, EXIT_FAILURE, error)
   })
-  if (found !== undefined) return schemaWriter(source, found.registered, undefined)
-  if (isImplied) return undefined
-  throw missingSubject(subjectOf(source.topic, 'value'), 'value')
+  return found && schemaWriter(source, found.registered, undefined)
 }
 
 /** Returns undefined if no option names the part's schema. */

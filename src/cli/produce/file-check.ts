@@ -1,18 +1,20 @@
-// Reads a file once before `samsa produce --format` sends it. Otherwise the records before an error
+// Reads a file once before `samsa produce` sends it. Otherwise the records before an error
 // would be sent twice when the user has corrected the file or the options.
 import { printableLines } from '../../../base/printable.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
+import { CopyError } from '../../addons/record-files/topic-copy.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { DeferredStop } from './deferred-stop.ts'
 import { type FileInputOptions, fileRecords, type ReadOutcome } from './file-input.ts'
+import { lineRecords } from './line-input.ts'
 import { previewContext } from './old-timestamps.ts'
 import { type TopicLimits, violationOf } from './topic-limits.ts'
 
 const PROGRESS_INTERVAL_MS = 2000
 
-interface CheckOptions extends Pick<FileInputOptions, 'encoders' | 'lookUpSizeLimit'> {
+interface CheckOptions extends Pick<FileInputOptions, 'encoders' | 'copy' | 'lookUpSizeLimit'> {
   readonly lookUpLimits: () => Promise<TopicLimits>
   readonly applyOptions: (record: ProducerRecord) => ProducerRecord
   readonly outcome: ReadOutcome
@@ -20,21 +22,24 @@ interface CheckOptions extends Pick<FileInputOptions, 'encoders' | 'lookUpSizeLi
 
 /**
  * Rejects with StartFailure at the first record that could not be sent. Does nothing unless
- * standard input is a file.
+ * standard input is a file. `form` is undefined for --json, whose lines are checked only if the first
+ * one names its source.
  */
 export async function checkFile(
   context: CommandContext,
-  form: RecordForm,
+  form: RecordForm | undefined,
   options: CheckOptions,
 ): Promise<void> {
   const preview = previewContext(context)
   if (preview === undefined) return
-  const { applyOptions, outcome } = options
+  const { applyOptions, outcome, copy } = options
   const limits = await options.lookUpLimits()
   // The key is a cell too, so half of the limit leaves room for it.
   const maxOmittedBytes = limits.maxBytes / 2
   const stop = new DeferredStop(preview)
-  const batches = fileRecords(preview, form, { ...options, stop, maxOmittedBytes })
+  const batches = form
+    ? fileRecords(preview, form, { ...options, stop, maxOmittedBytes })
+    : lineRecords(preview, { json: true, 'key-separator': undefined }, options)
   const { clock } = context
   let count = 0
   let progressAt = clock.monotonic() + PROGRESS_INTERVAL_MS
@@ -43,13 +48,15 @@ export async function checkFile(
       const nowMs = clock.now()
       for (const { line, record } of batch) {
         if (record === undefined) continue
+        if (form === undefined && !copy.isUsed) return
         count++
         const problem =
           'message' in record ? record.message : violationOf(applyOptions(record), limits, nowMs)
         if (problem === undefined) continue
-        const advice = outcome.hasAdvice
-          ? ''
-          : '\nTo skip such records, pipe the file into the command.'
+        const advice =
+          outcome.hasAdvice || record instanceof CopyError
+            ? ''
+            : '\nTo skip such records, pipe the file into the command.'
         throw new StartFailure(`Line ${line}: ${printableLines(problem)}${advice}`)
       }
       if (clock.monotonic() < progressAt) continue
@@ -58,6 +65,8 @@ export async function checkFile(
     }
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
+    // Sending reports it.
+    if (form === undefined && !copy.isUsed) return
     throw new StartFailure(`Nothing was sent. ${error.message}`, error.exitCode, error)
   }
 }

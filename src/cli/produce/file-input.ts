@@ -6,6 +6,7 @@ import type { RecordForm } from '../../addons/record-files/form.ts'
 import { MAX_UNCHECKED_VALUES } from '../../addons/record-files/values.ts'
 import type { FileRecord } from '../../addons/record-files/file-record.ts'
 import { fileReader, type InputState } from '../../addons/record-files/record-file.ts'
+import type { TopicCopy } from '../../addons/record-files/topic-copy.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { MAX_LINE_BYTES } from '../shared/lines.ts'
@@ -21,6 +22,7 @@ const WAITING_NOTICE_MS = 3000
 
 export interface FileInputOptions {
   readonly encoders: Encoders
+  readonly copy: TopicCopy
   readonly lookUpSizeLimit: () => Promise<number>
   readonly stop: DeferredStop
   readonly outcome?: ReadOutcome
@@ -42,7 +44,7 @@ export interface ReadOutcome {
 export async function* fileRecords(
   context: CommandContext,
   form: RecordForm,
-  { encoders, lookUpSizeLimit, stop, outcome = {}, maxOmittedBytes }: FileInputOptions,
+  { encoders, copy, lookUpSizeLimit, stop, outcome = {}, maxOmittedBytes }: FileInputOptions,
 ): AsyncGenerator<Iterable<InputRecord>> {
   let sizeLimit: number | undefined
   let bytesSinceRecord = 0
@@ -73,7 +75,7 @@ export async function* fileRecords(
         if (entry instanceof ImportFormatError) outcome.hasAdvice ||= entry.fix !== undefined
         stop.release()
         bytesSinceRecord = chunk.length
-        yield { line: entry.line!, record: convert(entry, nowMs, encoders) }
+        yield { line: entry.line!, record: convert(entry, nowMs, { encoders, copy }) }
       }
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
@@ -108,12 +110,12 @@ export async function* fileRecords(
 function convert(
   entry: FileRecord | ImportFormatError,
   nowMs: number,
-  encoders: Encoders,
+  { encoders, copy }: Pick<FileInputOptions, 'encoders' | 'copy'>,
 ): ReadRecord['record'] {
   if (entry instanceof ImportFormatError) return new Error(importErrorText(entry))
   const timestamp = entry.timestamp + (entry.isRelative ? nowMs : 0)
   if (timestamp < 0) return new Error(`${negativeTimeMessage('The relative time')}.`)
-  return encodedRecord(entry, { timestamp, encoders, isText: entry.isText })
+  return encodedRecord(entry, { timestamp, encoders, copy, isText: entry.isText })
 }
 
 function waitingNotice({ format }: RecordForm): string {

@@ -5,7 +5,8 @@ import { membersOf } from '../../../base/exact-json.ts'
 import { negativeTimeMessage } from '../../addons/record-files/fields.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
 import { EncodingError } from '../../addons/registry/serde/topic-encoder.ts'
-import type { FileRecord } from '../../addons/record-files/file-record.ts'
+import type { CopiedRecord } from '../../addons/record-files/copies.ts'
+import { CopyError, type TopicCopy } from '../../addons/record-files/topic-copy.ts'
 import { likelyForm } from '../../addons/record-files/own-format.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import { isRecordJsonError, parseRecordJson } from '../../client/records/record-json.ts'
@@ -21,7 +22,7 @@ import { optionsAdvice } from './form-options.ts'
  */
 export function jsonRecord(
   line: Uint8Array,
-  encoders: Encoders,
+  { encoders, copy }: Pick<Encoding, 'encoders' | 'copy'>,
   clock: Clock,
 ): ReadRecord['record'] {
   if (!isUtf8(line)) {
@@ -50,7 +51,7 @@ export function jsonRecord(
     )
   }
   if (typeof given === 'string' && timestamp < 0) return new Error(`${negativeTimeMessage(given)}.`)
-  return encodedRecord(record, { timestamp, encoders, isText: false })
+  return encodedRecord(record, { timestamp, encoders, copy, isText: false })
 }
 
 /** Recognizes another tool's export that is one JSON array on a single line. */
@@ -59,25 +60,38 @@ function exportedArrayForm(text: string, problem: RecordProblem): RecordForm | u
   return likelyForm(membersOf(text.trim())[0]!.text, problem)
 }
 
-type Fields = Pick<FileRecord, 'key' | 'value' | 'headers'> & {
-  readonly partition?: number | null | undefined
-}
-
 interface Encoding {
   readonly timestamp: number
   readonly encoders: Encoders
+  readonly copy: TopicCopy
   /** Whether a string may hold the JSON that is to be encoded. */
   readonly isText: boolean
 }
 
 /** Encodes the key and the value, each only if it has a schema. */
-export function encodedRecord(record: Fields, encoding: Encoding): ReadRecord['record'] {
+export function encodedRecord(record: CopiedRecord, encoding: Encoding): ReadRecord['record'] {
+  if (record.source !== undefined) return copiedRecord(record, encoding)
+  if (encoding.encoders.missingSubject) throw encoding.encoders.missingSubject
   const preparing = encoding.encoders.topic.prepare(record)
   if (preparing === undefined) return withEncodedFields(record, encoding)
   return () => preparing.then(() => withEncodedFields(record, encoding))
 }
 
-function withEncodedFields(record: Fields, encoding: Encoding): ProducerRecord | Error {
+function copiedRecord(record: CopiedRecord, { copy, timestamp }: Encoding): ReadRecord['record'] {
+  const convert = (): ProducerRecord | CopyError => {
+    try {
+      const { key, value, headers, partition } = copy.convert(record)
+      return { partition, timestamp, key, value, headers }
+    } catch (error) {
+      if (error instanceof CopyError) return error
+      throw error
+    }
+  }
+  const preparing = copy.prepare(record)
+  return preparing === undefined ? convert() : () => preparing.then(convert)
+}
+
+function withEncodedFields(record: CopiedRecord, encoding: Encoding): ProducerRecord | Error {
   const { partition = null } = record
   const { timestamp, encoders, isText } = encoding
   try {

@@ -10,7 +10,8 @@ import { exportFormatOf } from '../../addons/record-files/tool-exports.ts'
 const OPEN_JSON = /^\s*(?:(?:\[\s*)?[[{]|(?:\{\s*"|\[\s*[{"]).*[,[{])\s*$/
 const CONTINUED_JSON = /^(?:\s+\S|["{}\]])/
 /** The fields that `samsa consume --json` prints. */
-const OWN_FIELDS = /^topic partition offset timestamp key value headers( (key|value)Schema)*$/
+const OWN_FIELDS =
+  /^topic partition offset timestamp key value headers( (key|value)Schema)*( source)?$/
 const AS_LINES = 'To send each line as it is, pass --format lines.'
 
 /** Throws StartFailure if the input starts like a binary file. */

@@ -8,7 +8,7 @@ import type { CommandContext } from '../shared/context.ts'
 import { Lines } from '../shared/lines.ts'
 import { utf8Input } from '../shared/text-input.ts'
 import { type ReadRecord, resolvedBatches } from './deferred-records.ts'
-import type { Encoders } from './encoders.ts'
+import type { FileInputOptions } from './file-input.ts'
 import { jsonRecord } from './json-input.ts'
 import { checkFirstBytes, LineCheck } from './line-check.ts'
 import { encodedLine } from './line-encoding.ts'
@@ -28,18 +28,16 @@ interface LineOptions {
 export async function* lineRecords(
   context: CommandContext,
   { json, 'key-separator': written }: LineOptions,
-  {
-    encoders,
-    lookUpSizeLimit,
-  }: { readonly encoders: Encoders; readonly lookUpSizeLimit: () => Promise<number> },
+  reading: Pick<FileInputOptions, 'encoders' | 'copy' | 'lookUpSizeLimit'>,
 ): AsyncGenerator<Iterable<InputRecord>> {
+  const { encoders, lookUpSizeLimit } = reading
   const separator = written && separatorIn(written)
   const textRecord = textRecordParser(separator)
   let line = 0
   let hasKey = false
   const parse = (bytes: Uint8Array, nowMs: number): ReadRecord['record'] => {
     if (json && bytes.length > MAX_UNCHECKED_VALUES) return () => longJsonRecord(bytes)
-    if (json) return jsonRecord(bytes, encoders, context.clock)
+    if (json) return jsonRecord(bytes, reading, context.clock)
     const record = textRecord(bytes, nowMs)
     hasKey ||= record.key !== null
     return encodedLine(record, encoders.topic, separator)
@@ -49,7 +47,7 @@ export async function* lineRecords(
     const commas = commasIn(bytes)
     if (commas > MAX_UNCHECKED_VALUES && commas > (sizeLimit ??= await lookUpSizeLimit()))
       return new Error(`The line has over ${commas} values. ${sizeAdvice(bytes)}`)
-    const record = jsonRecord(bytes, encoders, context.clock)
+    const record = jsonRecord(bytes, reading, context.clock)
     return typeof record === 'function' ? record() : record
   }
   const lines = new Lines()

@@ -1,11 +1,14 @@
 // Sends the records of `samsa produce`. A rejected record is reported and does not affect the
-// others. If a broker is unavailable, the sender retries.
+// others, unless it is a copy that would change its meaning. If a broker is unavailable, the sender
+// retries.
 import type { Alarm } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { listOfNames } from '../../addons/record-files/entry.ts'
 import { timestampWarning } from '../../addons/record-files/fields.ts'
+import { CopyError } from '../../addons/record-files/topic-copy.ts'
 import {
   type Client,
   type DeliveryCallback,
@@ -128,6 +131,8 @@ export class Sender {
     try {
       for (const { line, record: read } of records) {
         if (read === undefined) continue
+        if (read instanceof CopyError)
+          throw new StartFailure(`Stopped before line ${line}. ${printableLines(read.message)}`)
         if ('message' in read) {
           this.#reject(line, read)
           continue

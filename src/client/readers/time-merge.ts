@@ -47,7 +47,7 @@ export class TimeMerge<Item extends Timed> {
   #insert(queue: Queue<Item>): void {
     const queues = this.#queues
     queues.splice(
-      binarySearch(queues.length, (i) => precedes(queue, queues[i]!)),
+      binarySearch(queues.length, (i) => precedes(queue, queues[i])),
       0,
       queue,
     )

@@ -9,6 +9,7 @@ import {
   TOO_DEEP_TO_STORE,
 } from '../../../base/json-nesting.ts'
 import { shortened } from '../../../base/printable.ts'
+import { weakMemo } from '../../../base/weak-memo.ts'
 import { asBuffer, putBinary } from '../../../protocol/records/binary.ts'
 import type { RecordHeader } from '../../../protocol/records/decode.ts'
 import type { Writer } from '../../../protocol/wire/writer.ts'
@@ -22,6 +23,22 @@ export interface DecodedField {
   readonly schema?: object
 }
 
+/** Where a record of a dump comes from. */
+export interface DumpSource {
+  /** The cluster ID, or null if the broker has none. */
+  readonly cluster: string | null
+  /** The topic's partition count. */
+  readonly partitions: number
+  /**
+   * The fingerprint of the key's schema, or null if the key only seems to have a schema ID. It is
+   * undefined if the key has no ID, or if that could not be looked up.
+   */
+  readonly keySchema?: string | null | undefined
+  readonly valueSchema?: string | null | undefined
+  /** The record's `topic` field. It is set only by the parser. */
+  readonly topic?: string | undefined
+}
+
 /** A record to format. Fields that are undefined are omitted. */
 export interface PrintableRecord {
   readonly topic?: string | undefined
@@ -32,6 +49,7 @@ export interface PrintableRecord {
   readonly value: Uint8Array | null
   readonly headers: readonly RecordHeader[]
   readonly decoded?: Readonly<Record<'key' | 'value', DecodedField | undefined>> | undefined
+  readonly source?: DumpSource | undefined
 }
 
 const QUOTE = 0x22
@@ -71,8 +89,13 @@ export function writeRecordJson(out: Writer, record: PrintableRecord): void {
   out.raw(']')
   writeSchema(out, ',"keySchema":', decoded?.key)
   writeSchema(out, ',"valueSchema":', decoded?.value)
+  if (record.source !== undefined) out.raw(sourceMember(record.source))
   out.raw('}\n')
 }
+
+const sourceMember = weakMemo((source: DumpSource) =>
+  Buffer.from(`,"source":${JSON.stringify(source)}`),
+)
 
 function writeNumber(out: Writer, prefix: string, value: number | undefined): void {
   if (value === undefined) return
@@ -181,6 +204,7 @@ export interface ParsedRecord {
   readonly key: ParsedField
   readonly value: ParsedField
   readonly headers: readonly RecordHeader[]
+  readonly source: DumpSource | undefined
 }
 
 export class RecordJsonError extends Error {
@@ -201,10 +225,9 @@ export function isRecordJsonError(error: unknown): error is RecordJsonError {
 }
 
 const WRITABLE_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp']
-/**
- * All accepted fields. `topic` and `offset` only say where the record came from, and are ignored.
- */
-const FIELDS = new Set([...WRITABLE_FIELDS, 'topic', 'offset', 'keySchema', 'valueSchema'])
+/** These fields say where the record came from. */
+const SOURCE_FIELDS = ['topic', 'offset', 'source']
+const FIELDS = new Set([...WRITABLE_FIELDS, ...SOURCE_FIELDS, 'keySchema', 'valueSchema'])
 const MAX_PARTITION = 2 ** 31 - 1
 const MAX_QUOTED_CHARACTERS = 40
 
@@ -232,7 +255,34 @@ export function parseRecordJson(text: string): ParsedRecord {
     key: parseField(text, record, 'key'),
     value: parseField(text, record, 'value'),
     headers: parseHeaders(withScalarsAsText(text, record['headers'])),
+    source: parseSource(record),
   }
+}
+
+/** Ignores unknown members, which a later release may add. */
+function parseSource({ source, topic }: Record<string, unknown>): DumpSource | undefined {
+  if (source === undefined) return undefined
+  const { cluster = null, partitions, keySchema, valueSchema } = isObject(source) ? source : {}
+  const isCount = isInteger(partitions) && partitions > 0 && partitions <= MAX_PARTITION
+  if (
+    isCount &&
+    isOptionalText(cluster) &&
+    isOptionalText(keySchema) &&
+    isOptionalText(valueSchema)
+  ) {
+    const name = typeof topic === 'string' ? topic : undefined
+    return { cluster: cluster ?? null, partitions, keySchema, valueSchema, topic: name }
+  }
+  // The line is more likely other data, which has its own field of this name.
+  throw new RecordJsonError(
+    'unknown-field',
+    `Invalid value ${quoted(source)} in "source": expected it as 'samsa consume --json' prints it.`,
+    'source',
+  )
+}
+
+function isOptionalText(value: unknown): value is string | null | undefined {
+  return typeof (value ?? '') === 'string'
 }
 
 function parseObject(text: string): Record<string, unknown> {

@@ -68,7 +68,9 @@ async function seedAndExport(
     exported: () => undefined,
   })
   expect(target.warnings).toEqual([])
-  return Object.fromEntries(exported)
+  const { clusterId } = await target.client.metadata([])
+  const manifest = exported.get('seed.yaml')!.replaceAll(clusterId!, 'CLUSTER')
+  return { ...Object.fromEntries(exported), 'seed.yaml': manifest }
 }
 
 test('a second export equals the first, although the schema IDs differ', async () => {
@@ -87,6 +89,7 @@ test('a second export equals the first, although the schema IDs differ', async (
     { value: { base64: 'cmF3' } },
   ])
   expect(first['records/events.jsonl']).toContain('"message":"Second"')
+  expect(first['seed.yaml']).toMatch(/source:\n +cluster: "?CLUSTER"?\n +partitions: 1\n/)
   expect(first['seed.yaml']).toContain('compatibility: FULL')
   expect(first['seed.yaml']).toContain('topic: ord\n')
   expect(first['seed.yaml']).not.toMatch(/hunter2|users|topic: other/)

@@ -53,7 +53,9 @@ export interface ParseOptions {
   readonly isNew?: boolean
 }
 
-export type Schema = {
+export type Schema = ParsedSchema & { readonly source: SchemaSource }
+
+type ParsedSchema = {
   /**
    * The text to store and compare. Schemas that differ only in formatting have the same canonical
    * text.
@@ -88,7 +90,7 @@ export function parseSchema(source: SchemaSource, { isNew = false }: ParseOption
   // The canonical text can be longer than the submitted text. It is stored, so it must also pass
   // the size check when it is parsed again.
   checkSize(schema.canonical, references)
-  return schema
+  return { ...schema, source }
 }
 
 /**
@@ -124,7 +126,11 @@ export function incompatibilities(
   }
 }
 
-function avro(text: string, references: readonly ResolvedReference[], isNew: boolean): Schema {
+function avro(
+  text: string,
+  references: readonly ResolvedReference[],
+  isNew: boolean,
+): ParsedSchema {
   const texts = references.map((each) => each.text)
   const model = parseAvro(text, texts, isNew)
   const canonical = avroText(model, 'canonical')
@@ -138,7 +144,11 @@ function avro(text: string, references: readonly ResolvedReference[], isNew: boo
   }
 }
 
-function json(text: string, references: readonly ResolvedReference[], isNew: boolean): Schema {
+function json(
+  text: string,
+  references: readonly ResolvedReference[],
+  isNew: boolean,
+): ParsedSchema {
   const model = new JsonSchema(text, references, isNew)
   const canonical = jsonText(model.written())
   const title = model.root instanceof Map ? model.root.get('title') : undefined
@@ -152,7 +162,7 @@ function json(text: string, references: readonly ResolvedReference[], isNew: boo
   }
 }
 
-function protobuf(text: string, references: readonly ResolvedReference[]): Schema {
+function protobuf(text: string, references: readonly ResolvedReference[]): ParsedSchema {
   const files = new Map(
     references.map(({ name, text: other }) => {
       const bytes = descriptorIn(other)

@@ -15,28 +15,34 @@ const UNMATCHED_CHANGELOG = /-(KSTREAM-OUTERSHARED-\d+|(left|outer)-shared-join)
 export class SchemaEvidence {
   /** Other binary data can start like an ID, so the fields that start with a zero byte vote. */
   readonly #votes = { key: 0, value: 0 }
-  readonly #topic: string
+  readonly #isExempt: boolean
+  readonly #eightByteParts: readonly Part[]
 
-  constructor(topic: string) {
-    this.#topic = topic
+  /** Eight bytes are more likely a long, such as a count, and vote only in `eightByteParts`. */
+  constructor(topic: string, eightByteParts: readonly Part[] = []) {
+    this.#isExempt = UNMATCHED_CHANGELOG.test(topic)
+    this.#eightByteParts = eightByteParts
   }
 
   /** Returns the part of the records that has schema IDs, if the records so far show one. */
   get part(): Part | undefined {
-    if (UNMATCHED_CHANGELOG.test(this.#topic)) return undefined
-    if (this.#votes.value > 0) return 'value'
-    return this.#votes.key > 0 ? 'key' : undefined
+    return (['value', 'key'] as const).find((part) => this.has(part))
+  }
+
+  has(part: Part): boolean {
+    return !this.#isExempt && this.#votes[part] > 0
   }
 
   /** `header` is the record's schema ID header for that part. */
   add(part: Part, bytes: Uint8Array | null, header: Uint8Array | undefined): void {
-    this.#votes[part] += header === undefined ? voteOf(bytes) : 1
+    if (header !== undefined) this.#votes[part]++
+    else if (bytes?.length !== LONG_BYTES || this.#eightByteParts.includes(part))
+      this.#votes[part] += voteOf(bytes)
   }
 }
 
 function voteOf(bytes: Uint8Array | null): -1 | 0 | 1 {
-  // Eight bytes are more likely a long, such as a count.
-  if (bytes?.[0] !== 0 || bytes.length <= PREFIX_BYTES || bytes.length === LONG_BYTES) return 0
+  if (bytes?.[0] !== 0 || bytes.length <= PREFIX_BYTES) return 0
   // A 32-bit integer also starts with zeros, as the length of the rest or before a 64-bit time.
   const isLength = bytes[1] === 0 && bytes.length - INT_BYTES === bytes[2]! * 256 + bytes[3]!
   const hasTime =

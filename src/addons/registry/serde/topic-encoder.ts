@@ -80,6 +80,11 @@ export class TopicEncoder {
     return this.#ofTopic[part] !== null || this.#options.fixed?.[part] !== undefined
   }
 
+  /** Whether the user has chosen one schema for the part of all records. */
+  isFixed(part: Part): boolean {
+    return this.#options.fixed?.[part] !== undefined
+  }
+
   /** Returns the writer of the topic's subject, if that exists. Rejects with EncodingError. */
   async topicWriter(part: Part): Promise<SelectedWriter | undefined> {
     if (this.#ofTopic[part] === undefined) await this.#lookUpTopic(part)

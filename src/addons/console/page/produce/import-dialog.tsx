@@ -29,7 +29,7 @@ interface ImportProps {
 interface Choice {
   readonly file: File | undefined
   readonly form: RecordForm
-  readonly keepsPartitions: boolean
+  readonly keepsPartitions: boolean | undefined
   readonly isRetimed: boolean
   /** Incremented whenever the file must be read again. */
   readonly reloadCount: number
@@ -44,7 +44,7 @@ interface LastImport {
 const NO_CHOICE: Choice = {
   file: undefined,
   form: {},
-  keepsPartitions: false,
+  keepsPartitions: undefined,
   isRetimed: false,
   reloadCount: 0,
 }
@@ -180,7 +180,7 @@ interface ImportFieldsProps {
 }
 
 function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
-  const { keepsPartitions } = choice
+  const { keepsPartitions = found?.isCopy ?? false } = choice
   const reloadCount = choice.reloadCount + 1
   return (
     <>

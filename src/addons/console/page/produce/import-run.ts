@@ -13,6 +13,8 @@ export interface FileSummary {
   /** A hash of the records, which distinguishes this file from another one with the same name. */
   readonly mark: number
   readonly notices: readonly string[]
+  /** Whether the first record names its source. */
+  readonly isCopy: boolean
   /** The smallest timestamp, or Infinity if no record has one. */
   readonly oldest: number
   /** A warning about the first timestamp that was probably not meant as milliseconds. */
@@ -38,7 +40,8 @@ export interface Progress {
 }
 
 export interface ImportOptions extends ImportSource {
-  readonly keepsPartitions: boolean
+  /** By default, only records that name their source keep their partitions. */
+  readonly keepsPartitions: boolean | undefined
   /** If true, records get the current time instead of the timestamps in the file. */
   readonly isRetimed?: boolean
   readonly signal: AbortSignal
@@ -69,10 +72,12 @@ export async function summarizeFile(
   }
   let total = 0
   let mark = 0
+  let isCopy: boolean | undefined
   let oldest = Infinity
   let warning: string | undefined
   for await (const record of recordsIn(source, notify)) {
     signal.throwIfAborted()
+    isCopy ??= record.isCopy === true
     if (++total % RECORDS_PER_PROGRESS === 0) onProgress?.(total)
     oldest = Math.min(oldest, record.draft.timestamp ?? Infinity)
     const doubt = warning === undefined ? timestampWarning(record.draft.timestamp ?? 0) : undefined
@@ -82,7 +87,7 @@ export async function summarizeFile(
     )
     for (let i = 0; i < text.length; i++) mark = Math.imul(mark ^ text.charCodeAt(i), 16_777_619)
   }
-  return { total, mark, oldest, timestampWarning: warning, notices }
+  return { total, mark, oldest, timestampWarning: warning, notices, isCopy: isCopy === true }
 }
 
 export function initialProgress({ mark }: FileSummary): Progress {
@@ -109,10 +114,10 @@ export async function runImport(options: ImportOptions, from: Progress): Promise
   let index = -1
   let characters = 0
   options.keep(progress)
-  for await (const { draft } of recordsIn(options)) {
+  for await (const { draft, isCopy } of recordsIn(options)) {
     if (options.signal.aborted) return
     if (++index < from.next && !again.has(index)) continue
-    const partition = options.keepsPartitions ? draft.partition : null
+    const partition = (options.keepsPartitions ?? isCopy) ? draft.partition : null
     const timestamp = options.isRetimed === true ? null : draft.timestamp
     chunk.set(index, { ...draft, partition, timestamp })
     characters += lengthOf(draft)

@@ -1,0 +1,220 @@
+// Prepares the records of a dump for a topic, for `samsa produce` and the console's import. Each
+// record gets the ID that its own schema has in the topic's registry, and a partition that fits its
+// key. Nothing is registered, and only the registry that the user has chosen is contacted.
+import { isError } from '../../../base/built-in-types.ts'
+import type { RecordHeader } from '../../../protocol/records/index.ts'
+import type { ParsedField } from '../../client/records/record-json.ts'
+import type { WantedSchema } from '../registry/serde/fingerprints.ts'
+import { type Part, PARTS, subjectOf } from '../registry/serde/schema-choice.ts'
+import { EncodingError, type TopicEncoder } from '../registry/serde/topic-encoder.ts'
+import { idPrefix, prefixLength, SCHEMA_HEADERS } from '../registry/serde/wire.ts'
+import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
+import { type CopiedRecord, type Move, partitionOfCopy, sourceKeyIdOf } from './copies.ts'
+import { sourceSchemaOf, UnnamedSchemas, unnamedSchemaProblem } from './copies.ts'
+
+interface CopyTarget {
+  readonly cluster: string | null
+  readonly partitions: number
+}
+
+export interface TopicCopyOptions {
+  readonly topic: string
+  readonly encoder: TopicEncoder
+  readonly lookUpTarget: () => Promise<CopyTarget>
+  /** `findSchema` for the topic's registry, or undefined if no registry is known. */
+  readonly findSchema: ((wanted: WantedSchema) => Promise<SchemaKey | undefined>) | undefined
+  /** Whether the user wants to keep schema IDs, whatever they mean in the target. */
+  readonly isRaw?: boolean
+  /** Says how to name a registry. */
+  readonly registryAdvice: string
+  /** Called once, with the reason why records do not keep their partitions. */
+  readonly onMove?: ((notice: string) => void) | undefined
+}
+
+export interface Copy {
+  readonly key: Uint8Array | null
+  readonly value: Uint8Array | null
+  readonly headers: readonly RecordHeader[]
+  /** Null if the producer chooses it. */
+  readonly partition: number | null
+}
+
+/** A record would not mean in the target what it meant in its source. */
+export class CopyError extends Error {
+  override readonly name = 'CopyError'
+}
+
+/** A dump has few schemas, but its lines can name anything. */
+const MAX_SCHEMAS = 1000
+const RAW_ADVICE = "To keep the bytes unchanged, run 'samsa produce' with --raw."
+
+/** All methods expect records that have a `source`. */
+export class TopicCopy {
+  readonly #options: TopicCopyOptions
+  #target: CopyTarget | Error | undefined
+  readonly #unnamed: UnnamedSchemas
+  /** The target's key for each schema of the source. */
+  readonly #schemas = new Map<string, SchemaKey | CopyError>()
+  #hasMoved = false
+
+  constructor(options: TopicCopyOptions) {
+    this.#options = options
+    this.#unnamed = new UnnamedSchemas(options.findSchema !== undefined)
+  }
+
+  /** Whether `prepare` has been called for any record. */
+  get isUsed(): boolean {
+    return this.#target !== undefined
+  }
+
+  /** Makes the lookups for `convert`. Returns undefined if the record needs none. */
+  prepare(record: CopiedRecord): Promise<void> | undefined {
+    if (this.#target === undefined || this.#lacks(record, 'key') || this.#lacks(record, 'value'))
+      return this.#lookUp(record)
+    return this.#prepareEncoder(record)
+  }
+
+  /** Call this once for each prepared record. Throws CopyError, or the error of `lookUpTarget`. */
+  convert(record: CopiedRecord): Copy {
+    const target = this.#target!
+    if (isError(target)) throw target
+    for (const part of PARTS) this.#checkIds(record, part, target)
+    const key = this.#translated(record, 'key')
+    const value = this.#translated(record, 'value')
+    const headers = record.headers.map((header) => this.#translatedHeader(record, header))
+    try {
+      const encoded = this.#options.encoder.encode({ key, value, headers })
+      const partition = this.#partitionOf(record, encoded.key, target)
+      return { key: encoded.key, value: encoded.value, headers: encoded.headers, partition }
+    } catch (error) {
+      throw error instanceof EncodingError ? new CopyError(error.message) : error
+    }
+  }
+
+  async #lookUp(record: CopiedRecord): Promise<void> {
+    this.#target ??= await this.#options.lookUpTarget().catch((error: Error) => error)
+    if (this.#schemas.size >= MAX_SCHEMAS) this.#schemas.clear()
+    for (const part of PARTS) {
+      if (!this.#lacks(record, part)) continue
+      this.#schemas.set(this.#nameOf(record, part)!, await this.#find(record, part))
+    }
+    await this.#prepareEncoder(record)
+  }
+
+  #prepareEncoder(record: CopiedRecord): Promise<void> | undefined {
+    if (PARTS.some((part) => isError(this.#found(record, part)))) return undefined
+    const key = this.#translated(record, 'key')
+    return this.#options.encoder.prepare({ key, value: this.#translated(record, 'value') })
+  }
+
+  async #find(record: CopiedRecord, part: Part): Promise<SchemaKey | CopyError> {
+    const { topic, findSchema } = this.#options
+    const { key, fingerprint } = sourceSchemaOf(record, part)!
+    const subjects = [topic, record.source!.topic ?? topic].map((each) => subjectOf(each, part))
+    const found = await findSchema!({ key, fingerprint: fingerprint!, subjects }).catch(
+      (error: Error) => new CopyError(`Cannot look up the schema of the ${part}. ${error.message}`),
+    )
+    return (
+      found ??
+      new CopyError(
+        `The registry does not have the schema of the ${part}, which is schema ${key} in the ` +
+          "source. Register it with 'samsa schemas', or copy the topic and its schemas with " +
+          "'samsa export' and 'samsa seed'.",
+      )
+    )
+  }
+
+  /** Identifies the part's schema in `#schemas`. Returns undefined if it is not to be looked up. */
+  #nameOf(record: CopiedRecord, part: Part): string | undefined {
+    const { findSchema, isRaw, encoder } = this.#options
+    if (findSchema === undefined || !record.source![`${part}Schema`]) return undefined
+    const schema = sourceSchemaOf(record, part)
+    if (record[part].isDecoded ? encoder.isFixed(part) : isRaw) return undefined
+    return schema && `${part} ${schema.key} ${schema.fingerprint}`
+  }
+
+  #found(record: CopiedRecord, part: Part): SchemaKey | CopyError | undefined {
+    const name = this.#nameOf(record, part)
+    return name === undefined ? undefined : this.#schemas.get(name)
+  }
+
+  #lacks(record: CopiedRecord, part: Part): boolean {
+    const name = this.#nameOf(record, part)
+    return name !== undefined && !this.#schemas.has(name)
+  }
+
+  /** Throws CopyError unless the part's schema ID, if it has one, is right or can be replaced. */
+  #checkIds(record: CopiedRecord, part: Part, target: CopyTarget): void {
+    const found = this.#found(record, part)
+    if (isError(found)) throw found
+    const { isRaw, registryAdvice } = this.#options
+    if (found !== undefined || record[part].isDecoded || isRaw) return
+    if (target.cluster !== null && record.source!.cluster === target.cluster) return
+    if (sourceSchemaOf(record, part)?.fingerprint !== undefined) {
+      const problem = `The ${part} has a schema ID from another cluster.`
+      throw new CopyError(`${problem} ${registryAdvice} ${RAW_ADVICE}`)
+    }
+    if (this.#unnamed.isIn(record, part))
+      throw new CopyError(`${unnamedSchemaProblem(part)} ${RAW_ADVICE}`)
+  }
+
+  /** Returns the key or value with the target's schema ID, as the encoder must see it. */
+  #translated(record: CopiedRecord, part: Part): ParsedField {
+    const field = record[part]
+    const { bytes, isDecoded } = field
+    const id = this.#found(record, part)
+    if (isDecoded)
+      return typeof id === 'number'
+        ? { ...field, schema: { ...(field.schema as object), id } }
+        : field
+    if (sourceSchemaOf(record, part) === undefined) {
+      // A dump writes stored text as a string, which only an explicit choice may encode.
+      const isStored = field.schema === undefined && field.json?.[0] === '"'
+      return isStored ? { bytes, json: field.json, isDecoded, schema: null } : field
+    }
+    const hasPrefix = typeof id === 'number' && schemaHeader(record.headers, part) === undefined
+    return { bytes: hasPrefix ? withId(bytes!, id, 1) : bytes, json: undefined, isDecoded }
+  }
+
+  #translatedHeader(record: CopiedRecord, header: RecordHeader): RecordHeader {
+    const part = PARTS.find((each) => SCHEMA_HEADERS[each] === header.key)
+    const id =
+      part && header.value === schemaHeader(record.headers, part) && this.#found(record, part)
+    if (typeof id !== 'number') return header
+    return {
+      key: header.key,
+      value: withId(header.value!, id, sourceSchemaOf(record, part!)!.key!),
+    }
+  }
+
+  #partitionOf(record: CopiedRecord, key: Uint8Array | null, target: CopyTarget): number | null {
+    const { partition = null, source } = record
+    if (partition === null) return null
+    const { partitions } = target
+    const move = { sourcePartitions: source!.partitions, partitions, key: changeOf(record, key) }
+    const chosen = partitionOfCopy(partition, move)
+    if (chosen !== null || this.#hasMoved) return chosen
+    this.#hasMoved = true
+    const { topic, onMove } = this.#options
+    const reason =
+      move.sourcePartitions === partitions
+        ? 'The keys get another schema ID'
+        : `The source and ${topic} have ${move.sourcePartitions} and ${partitions} partitions`
+    onMove?.(`${reason}, so records are partitioned by key.`)
+    return null
+  }
+}
+
+/** Replaces the start of `bytes`, which holds a key of the same kind as `old`. */
+function withId(bytes: Uint8Array, id: number, old: SchemaKey): Buffer {
+  return Buffer.concat([idPrefix(id), bytes.subarray(prefixLength(old))])
+}
+
+function changeOf(record: CopiedRecord, key: Uint8Array | null): Move['key'] {
+  if (key === null) return 'none'
+  const { bytes, isDecoded } = record.key
+  const isSame = isDecoded
+    ? schemaKeyOf(key) === sourceKeyIdOf(record)
+    : key === bytes || Buffer.compare(key, bytes!) === 0
+  return isSame ? 'same' : 'changed'
+}
