@@ -308,6 +308,10 @@ test('commands, add-ons and the fixture leave admin requests to src/client/admin
         .map(([, api]) => `${file.path}: ${api}`),
     )
   expect(sent.toSorted()).toEqual([
+    // The lab is a client of the simulation, and its browser bundle stays smaller this way.
+    ...['CreatePartitions', 'CreateTopics', 'UpdateFeatures'].map(
+      (api) => `src/addons/lab/topic-admin.ts: ${api}`,
+    ),
     // The mirror replicates like a follower, with leader epochs.
     'src/addons/mirror/source.ts: ListOffsets',
     // Registries elect their leader in a group with a protocol of its own.

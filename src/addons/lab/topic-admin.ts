@@ -1,6 +1,9 @@
 // The lab's admin client for topics, partitions, configuration and offsets. It retries while the
 // cluster is unavailable, and returns an error message if a request is rejected.
 import { retry } from '../../../base/retry.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
+import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
@@ -9,11 +12,11 @@ import { EARLIEST, listOffsets } from '../../client/readers/consume.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { commitOffsets, type GroupOffsets } from '../../client/admin/group-offsets.ts'
 import { GROUP_VERSION } from '../../broker/controller/features.ts'
-import { updateFeatures } from '../../client/admin/features.ts'
 import type { AdminResult } from '../../client/admin/requests.ts'
-import { configsOf, createTopics, increasePartitions } from '../../client/admin/topics.ts'
 import type { TopicSetup } from './events.ts'
 import { phrase } from './language.ts'
+
+const TIMEOUT_MS = 4000
 
 export interface Setting {
   /** The topic to configure, or null for all brokers. */
@@ -33,6 +36,7 @@ export class TopicAdmin {
 
   /** Creates a topic. Resolves with null on success, or with an error message. */
   create({ name, partitions, replicas, settings = {} }: TopicSetup): Promise<string | null> {
+    const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }))
     // Assign the replicas explicitly, so that node 1 is the initial leader of the first partition.
     // Lessons can then rely on that with any seed.
     const assignments = Array.from({ length: partitions }, (_, partitionIndex) => ({
@@ -41,9 +45,12 @@ export class TopicAdmin {
         .map((_node, i) => this.#nodes[(partitionIndex + i) % this.#nodes.length]!)
         .slice(0, replicas),
     }))
-    const topic = { name, assignments, configs: configsOf(settings) }
-    const create = async () => (await createTopics(this.#client, [topic]))[0]!
-    return this.#retry(errors.TOPIC_ALREADY_EXISTS, create)
+    const topic = { name, numPartitions: -1, replicationFactor: -1, assignments, configs }
+    const draft = { topics: [topic], timeoutMs: TIMEOUT_MS, validateOnly: false }
+    return this.#retry(errors.TOPIC_ALREADY_EXISTS, async () => {
+      const response = await this.#client.send(CreateTopics, draft)
+      return response.topics[0]!
+    })
   }
 
   /** Sets a configuration value. Resolves with null on success, or with an error message. */
@@ -54,8 +61,12 @@ export class TopicAdmin {
 
   /** Changes the partition count. Resolves with null on success, or with an error message. */
   grow(name: string, count: number): Promise<string | null> {
-    const increase = async () => (await increasePartitions(this.#client, [name], count))[0]!
-    return this.#retry(errors.NONE, increase)
+    const topics = [{ name, count, assignments: null }]
+    const draft = { topics, timeoutMs: TIMEOUT_MS, validateOnly: false }
+    return this.#retry(errors.NONE, async () => {
+      const response = await this.#client.send(CreatePartitions, draft)
+      return response.results[0]!
+    })
   }
 
   /** Resets a group's offsets to the earliest. Resolves with null, or with an error message. */
@@ -82,7 +93,10 @@ export class TopicAdmin {
 
   /** Enables the consumer protocol in the cluster. */
   serveConsumerProtocol(): Promise<string | null> {
-    return this.#retry(errors.NONE, () => updateFeatures(this.#client, [[GROUP_VERSION, 1]]))
+    const featureUpdates = [{ feature: GROUP_VERSION, maxVersionLevel: 1 }]
+    return this.#retry(errors.NONE, () =>
+      this.#client.send(UpdateFeatures, { featureUpdates, timeoutMs: TIMEOUT_MS }),
+    )
   }
 
   /**

@@ -112,14 +112,15 @@ export async function transactionStarts(
     (one) => one.leaderId >= 0 && keys.has(formatTopicPartition(one)),
   )
   const byLeader = Map.groupBy(led, ({ leaderId }) => leaderId)
-  const responses = Array.from(byLeader, ([to, all]) => {
-    const topics = Array.from(numbersByTopic(all), ([name, partitionIndexes]) => ({
+  const responses = Array.from(byLeader, ([to, own]) => {
+    const topics = Array.from(numbersByTopic(own), ([name, partitionIndexes]) => ({
       name,
       partitionIndexes,
     }))
     return client.send(DescribeProducers, { topics }, { to }).catch(() => undefined)
   })
-  const described = (await Promise.all(responses)).flatMap((response) => response?.topics ?? [])
+  const all: (ResponseOf<typeof DescribeProducers> | undefined)[] = await Promise.all(responses)
+  const described = all.flatMap((response) => response?.topics ?? [])
   for (const { topic, partition, activeProducers } of flatPartitions(described)) {
     for (const { producerId, currentTxnStartOffset: offset } of activeProducers)
       if (offset >= 0) starts.set(`${topic} ${partition} ${producerId}`, offset)
