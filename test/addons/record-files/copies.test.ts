@@ -330,6 +330,27 @@ describe('a dump from another cluster', () => {
     expect((await records('copy')).map(({ value }) => String(value))).toEqual([PAY.value])
   })
 
+  test('keeps its bytes if both clusters share the registry', async () => {
+    const source = await startCluster()
+    const target = await startCluster()
+    await source.register('orders-value', SCHEMAS.pay.body)
+    await source.samsa('produce orders --json', lineOf(PAY, null))
+    const dump = await dumpOf(source, { dump: 'bytes' } as Plan)
+    await target.samsa(`produce copy --json --schema-registry ${source.url}`, dump)
+    expect((await target.records('copy')).map(({ value }) => String(value))).toEqual([PAY.value])
+  })
+
+  test('gets another schema for its decoded records only if an option names one', async () => {
+    const { samsa, records, register, url } = await startCluster()
+    await register('copy-value', SCHEMAS.tipped.body)
+    const decoded = { value: { cents: 7 }, valueSchema: { id: 1, type: 'AVRO', name: 'Pay' } }
+    const text = lineOf(decoded, { valueSchema: '0123456789abcdef' })
+    const line = `produce copy --json --schema-registry ${url}`
+    expect((await samsa(line, text)).error).toContain('The registry does not have the schema')
+    await samsa(`${line} --value-schema latest`, text)
+    expect((await records('copy')).map(({ value }) => String(value))).toEqual([`${PAY.value}\0`])
+  })
+
   test('is not refused for long keys that its registry does not know as schema IDs', async () => {
     const source = await startCluster()
     const target = await startCluster()
@@ -343,6 +364,18 @@ describe('a dump from another cluster', () => {
     ).toBe(0)
     expect(Buffer.from((await target.records('copy'))[0]!.key!)).toEqual(key)
   })
+})
+
+test('a seed keeps the schema IDs of a dump only with valueSchema: null', async () => {
+  const { samsa, records } = await startCluster()
+  const { fs, addFile } = fakeContext()
+  const value = '\0\0\0\0\x01\x0e'
+  addFile('/seed/t.jsonl', JSON.stringify({ value, source: { cluster: 'other', partitions: 1 } }))
+  addFile('/seed/seed.yaml', 'topics: { t: { records: t.jsonl } }')
+  expect((await samsa('seed /seed', '', { fs })).error).toContain('valueSchema: null')
+  addFile('/seed/seed.yaml', 'topics: { t: { records: t.jsonl, valueSchema: null } }')
+  await samsa('seed /seed', '', { fs })
+  expect((await records('t')).map((record) => String(record.value))).toEqual([value])
 })
 
 test('a seed is refused if moved records leave a group without an exact offset', async () => {
