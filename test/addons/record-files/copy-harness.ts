@@ -6,6 +6,8 @@ import { seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { calls } from '../../../src/addons/console/calls.ts'
 import { ClusterSession } from '../../../src/addons/console/cluster-session.ts'
+import type { WriteResult } from '../../../src/addons/console/contract.ts'
+import { parseImport } from '../../../src/addons/console/import.ts'
 import { exportRecords } from '../../../src/addons/console/export.ts'
 import {
   initialProgress,
@@ -70,8 +72,10 @@ export async function startCluster() {
     },
     async records(topic: string): Promise<ConsumedRecord[]> {
       client.invalidateTopic(topic)
-      const batches = await Array.fromAsync(consume(client, topic, { codecs: new Codecs() }))
-      return batches.flat().toSorted((a, b) => a.partition - b.partition || a.offset - b.offset)
+      const found: ConsumedRecord[] = []
+      for await (const batch of consume(client, topic, { codecs: new Codecs() }))
+        found.push(...batch)
+      return found.toSorted((a, b) => a.partition - b.partition || a.offset - b.offset)
     },
     console(hasRegistry: boolean): ClusterSession {
       const registry = hasRegistry ? { ...connection, url } : undefined
@@ -94,7 +98,10 @@ export async function startCluster() {
 }
 
 export async function download(session: ClusterSession, topic: string): Promise<string> {
-  return (await Array.fromAsync(exportRecords(session, { topic, format: 'jsonl' }))).join('')
+  let text = ''
+  for await (const piece of exportRecords(session, { topic, partitions: null, format: 'jsonl' }))
+    text += piece
+  return text
 }
 
 /** Imports a file as the dialog does by default. Rejects if the file is refused. */
@@ -104,10 +111,11 @@ export async function importFile(session: ClusterSession, topic: string, text: s
     topic,
     file: new File([text], 'dump.jsonl'),
     form: {},
-    parse: (request) => calls.parseImport(session, request, signal),
+    parse: (request) => parseImport(session, request),
   }
   const summary = await summarizeFile(source, signal)
-  const write = (records) => calls.write(session, { topic, records }, signal)
+  const write = (records) =>
+    calls.write(session, { topic, records }, signal) as Promise<WriteResult>
   const options = { ...source, keepsPartitions: undefined, signal, write, keep: () => undefined }
   await runImport(options, initialProgress(summary))
 }

@@ -40,6 +40,8 @@ export async function readEveryWay(
         options: {},
         impliedRegistry: undefined,
       }),
+      // These files name no source.
+      copy: undefined,
       lookUpSizeLimit: async () => Infinity,
       stop: new DeferredStop(context),
     }
