@@ -32,7 +32,7 @@ export async function register(run: Run): Promise<number> {
 export async function check(run: Run): Promise<number> {
   const { formats, registry, options, version } = run
   const subject = run.subjects[0]!
-  const { level, isNewSubject, reasons } = await formats
+  const { level, isNewSubject, reasons, registeredId } = await formats
     .checkSchema(registry, subject, await resolvedSchema(run), version)
     .catch(explainMissing(run, subject))
   const isCompatible = reasons.length === 0
@@ -43,8 +43,9 @@ export async function check(run: Run): Promise<number> {
   const details = reasons.flatMap((reason) =>
     wrapText(reason, TERMINAL_COLUMNS - 2).map((line, i) => `${i === 0 ? '-' : ' '} ${line}`),
   )
+  const known = registeredId !== undefined && `already a version of ${subject} (ID ${registeredId})`
   const lines = [
-    ...wrapText(`${options.schema} is ${verdict}${isCompatible ? '' : ':'}`),
+    ...wrapText(`${options.schema} is ${known || verdict}${isCompatible ? '' : ':'}`),
     ...details,
   ]
   print(run, [{ subject, isCompatible, level, isNewSubject, reasons }], lines)

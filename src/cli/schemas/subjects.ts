@@ -1,4 +1,5 @@
 // The actions of `samsa schemas` that read, configure and delete what a registry already has.
+import { maxOf } from '../../../base/arrays.ts'
 import { printable, printableLines } from '../../../base/printable.ts'
 import { likelyTypo } from '../../../base/nearest.ts'
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
@@ -110,20 +111,34 @@ function softDelete(run: Run, subject: string): Promise<number[]> {
 
 async function deleteForGood(run: Run, subject: string): Promise<number[]> {
   const { formats, registry, version } = run
+  const target = version === 'latest' ? await onlyLatest(run, subject) : version
   const hidden = await formats
-    .deleteVersions(registry, subject, version, false)
+    .deleteVersions(registry, subject, target, false)
     .catch((error: SchemaError) => {
       // Registries report what is already soft-deleted with different codes, all with status 404.
-      if (error.status === 404 && version !== 'latest') return []
-      return explainMissing(run, subject)(error)
+      if (error.status === 404) return []
+      throw error
     })
-  // After the soft delete, `latest` could select another version.
-  const target = version === 'latest' ? hidden[0]! : version
   return formats.deleteVersions(registry, subject, target, true).catch((error: SchemaError) => {
     if (hidden.length === 0) return explainMissing(run, subject)(error)
     const state = `The delete in ${subject} is only a soft delete so far.`
     throw new StartFailure(`${error.message} ${state}`, EXIT_FAILURE, error)
   })
+}
+
+/** After a soft delete of the latest version, `latest` can mean that version or the one before. */
+async function onlyLatest(run: Run, subject: string): Promise<number> {
+  const { registry } = run
+  const all = await registry
+    .versions(subject, { withDeleted: true })
+    .catch(explainMissing(run, subject))
+  const live = (await registry.versions(subject).catch(run.formats.nullIfRejected)) ?? []
+  const latest = maxOf(all)
+  if (live.length === 0 || live.includes(latest)) return latest
+  throw new StartFailure(
+    `Version ${latest} of ${subject} is soft-deleted, and version ${maxOf(live)} is in use. ` +
+      'Name the version to delete permanently with --version N.',
+  )
 }
 
 /** Continues with the next subject if the registry rejects a request. Returns the exit code. */

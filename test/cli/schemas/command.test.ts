@@ -127,6 +127,28 @@ test.each([false, true])(
   },
 )
 
+test('check rejects the reference of a new subject to a deleted version, as register does', async () => {
+  const { samsa } = await setUp()
+  await samsa('schemas delete o-value --version 2')
+  for (const action of ['check', 'register']) {
+    const line = `schemas ${action} cart --schema /cart.avsc --reference Order=o-value:2`
+    expect((await samsa(line)).code).toBe(1)
+  }
+})
+
+test.each([false, true])(
+  'check passes the latest version after a stricter level (like Karapace: %s)',
+  async (isLikeKarapace) => {
+    const { samsa } = await setUp({ isLikeKarapace })
+    await samsa('schemas register o-value --schema /v3.avsc')
+    await samsa('schemas compatibility o-value --level BACKWARD_TRANSITIVE')
+    expect(await samsa('schemas check o-value --schema /v3.avsc')).toMatchObject({
+      code: 0,
+      out: '/v3.avsc is already a version of o-value (ID 3)\n',
+    })
+  },
+)
+
 test('check gives each reason within 80 columns, and registers nothing', async () => {
   const { samsa, json } = await setUp()
   const { code, out } = await samsa('schemas check o-value --schema /bad.avsc')
@@ -170,8 +192,15 @@ test('deletes softly unless --permanent is given, and continues after a missing 
     'Deleted version 3 of o-value\n',
   )
   expect((await samsa('schemas delete o-value --version 3')).error).toContain('--permanent')
-  await samsa('schemas delete o-value --version latest --permanent')
-  expect([await left(), await left(' --deleted')]).toEqual([[1], [1, 3]])
+  const permanent = (version) => samsa(`schemas delete o-value --version ${version} --permanent`)
+  expect((await permanent('latest')).error).toContain('Version 3 of o-value is soft-deleted')
+  expect([await left(), await left(' --deleted')]).toEqual([
+    [1, 2],
+    [1, 2, 3],
+  ])
+  await permanent(3)
+  await permanent('latest')
+  expect([await left(), await left(' --deleted')]).toEqual([[1], [1]])
   expect(await samsa('schemas delete nothing o-value')).toMatchObject({
     code: 1,
     out: 'Deleted o-value with 1 version\n',

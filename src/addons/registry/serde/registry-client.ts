@@ -362,9 +362,9 @@ export class RegistryClient {
     return id
   }
 
-  /** Parses a new schema with the references that it has in this registry. */
-  async validate(subject: string, given: SchemaToRegister): Promise<void> {
-    await this.#parseSchema(await this.bodyOf(subject, given), subject, true)
+  /** Parses a schema with its references. `isNew` adds the checks that a registry can turn off. */
+  async validate(subject: string, given: SchemaToRegister, isNew: boolean): Promise<void> {
+    await this.#parseSchema(await this.bodyOf(subject, given), subject, isNew)
   }
 
   /** Returns a schema in the form of the registry's requests. */

@@ -32,6 +32,8 @@ export interface Verdict {
   readonly isNewSubject: boolean
   /** Empty if the schema is valid and compatible. */
   readonly reasons: readonly string[]
+  /** Set if the schema passes only because the subject already has it. */
+  readonly registeredId?: number
 }
 
 /** Checks a schema against one version, or else against those that the subject's level covers. */
@@ -47,23 +49,30 @@ export async function checkSchema(
     return []
   })
   const verdict = { level, isNewSubject: versions.length === 0 }
+  const check = (end: string) => reasonsAt(registry, subject, schema, end)
   try {
-    if (verdict.isNewSubject) {
-      // Not every registry checks a schema for a subject that it does not have.
-      await registry.validate(subject, schema)
-      return { ...verdict, reasons: [] }
-    }
-    const check = (end: string) => reasonsAt(registry, subject, schema, end)
-    if (version !== undefined) return { ...verdict, reasons: await check(`/${version}`) }
-    const reasons = await check('').catch(async (error: RegistryError) => {
+    if (version !== undefined && !verdict.isNewSubject)
+      return { ...verdict, reasons: await check(`/${version}`) }
+    let reasons = await check('').catch((error: RegistryError) => {
       // Karapace and old releases of Confluent's registry check only against a named version.
       if (error.status !== 404 && error.status !== 405) throw error
-      const covered = level.endsWith('_TRANSITIVE') ? versions : ['latest']
-      const found: string[][] = []
-      for (const each of covered) found.push(await check(`/${each}`))
-      return [...new Set(found.flat())]
+      return undefined
     })
-    return { ...verdict, reasons }
+    if (verdict.isNewSubject) {
+      // Not every registry parses a schema for a subject that it does not have.
+      if (!reasons?.length) await registry.validate(subject, schema, reasons === undefined)
+      return { ...verdict, reasons: reasons ?? [] }
+    }
+    if (reasons === undefined) {
+      const found: string[][] = []
+      for (const each of level.endsWith('_TRANSITIVE') ? versions : ['latest'])
+        found.push(await check(`/${each}`))
+      reasons = [...new Set(found.flat())]
+    }
+    if (reasons.length === 0) return { ...verdict, reasons }
+    // A registration does not check a schema that the subject already has.
+    const id = await registry.submit(subject, schema, { isLookUp: true }).catch(nullIfRejected)
+    return id === null ? { ...verdict, reasons } : { ...verdict, reasons: [], registeredId: id }
   } catch (error) {
     const isInvalid = error instanceof RegistryError && error.code === INVALID_SCHEMA
     if (!isInvalid && !(error instanceof InvalidSchema)) throw error
