@@ -13,8 +13,8 @@ import { MalformedFrame } from '../../../protocol/wire/reader.ts'
 import { json } from '../../client/records/record-json.ts'
 import { type Part, PARTS } from '../registry/serde/schema-choice.ts'
 import { formatLabel, type RecordToDecode } from '../registry/serde/topic-decoder.ts'
-import { schemaKeyIn, TopicDecoder } from '../registry/serde/topic-decoder.ts'
-import { schemaHeader, type SchemaKey } from '../registry/serde/wire.ts'
+import { mayBeLong, schemaKeyIn, TopicDecoder } from '../registry/serde/topic-decoder.ts'
+import type { SchemaKey } from '../registry/serde/wire.ts'
 import type { Decoded, Decoders } from './contract.ts'
 import type { Codec, Schemas } from './schemas.ts'
 import { isSchemaError } from './errors.ts'
@@ -29,7 +29,6 @@ export type DecodedAt = (part: Part) => Decoded | undefined
  * exceed this value.
  */
 const MAX_LIKELY_ID = 1_000_000
-const LONG_BYTES = 8
 const IN_HEADER_NAMES = Buffer.from('_schema_id')
 
 export class RecordDecoder {
@@ -108,7 +107,7 @@ export class RecordDecoder {
   }
 
   #decodePart(part: Part, parts: RecordToDecode): Decoded | undefined {
-    const { [part]: bytes, headers } = parts
+    const bytes = parts[part]
     if (bytes === null || !this.#isEnabled) return undefined
     const codec = this.#codecs[part]
     if (codec !== undefined) {
@@ -119,9 +118,7 @@ export class RecordDecoder {
     const key = schemaKeyIn(parts, part)
     if (key === undefined) return undefined
     const decoded = this.#decodeWithSchema(part, key, parts)
-    // A 64-bit integer usually starts with a zero byte too, so a failure on 8 bytes is not
-    // reported.
-    const isLong = schemaHeader(headers, part) === undefined && bytes.length === LONG_BYTES
+    const isLong = mayBeLong(parts, part)
     return decoded !== undefined && 'problem' in decoded && isLong ? undefined : decoded
   }
 

@@ -7,6 +7,9 @@ import type { ReadRecord } from './deferred-records.ts'
 
 type Contents = Readonly<Record<Part, Content>>
 
+/** The first two tokens of a JSON object or array. A later mistake in the JSON is an error. */
+const STRUCTURE_START = /^\s*(?:\{\s*["}]|\[\s*(?:[[\]{"\d-]|(?:true|false|null)\b))/
+
 /**
  * Encodes the key and value, each only if it has a schema. The JSON text `null` then becomes a null
  * key or value. Returns an error if the line does not match its schema, and undefined for an empty
@@ -20,7 +23,7 @@ export function encodedLine(
   const key = encoder.mayEncode('key') ? line.key : null
   const value = encoder.mayEncode('value') ? line.value : null
   if (key === null && value === null) return line
-  const contents = { key: contentOf(key), value: contentOf(value) }
+  const contents = { key: keyContentOf(key, encoder), value: contentOf(value) }
   const encode = () => withEncodedParts(line, contents, encoder, separator)
   const preparing = encoder.prepare(contents)
   return preparing === undefined ? encode() : () => preparing.then(encode)
@@ -28,6 +31,12 @@ export function encodedLine(
 
 function contentOf(bytes: Uint8Array | null): Content {
   return { json: bytes === null ? undefined : asBuffer(bytes).toString() }
+}
+
+/** A key such as `[eu]42` or `{user1}:cart` is text, unless the user has named a key schema. */
+function keyContentOf(bytes: Uint8Array | null, encoder: TopicEncoder): Content {
+  const content = contentOf(bytes)
+  return encoder.isFixed('key') || STRUCTURE_START.test(content.json ?? '') ? content : {}
 }
 
 function withEncodedParts(

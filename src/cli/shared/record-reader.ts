@@ -5,10 +5,11 @@ import type { RecordCodec } from '../../addons/registry/serde/index.ts'
 import { SchemaCache } from '../../addons/registry/serde/schema-cache.ts'
 import type { Part } from '../../addons/registry/serde/schema-choice.ts'
 import { isSchemaError } from '../../addons/registry/serde/schema-errors.ts'
-import { schemaKeyIn, TopicDecoder } from '../../addons/registry/serde/topic-decoder.ts'
+import { mayBeLong, schemaKeyIn, TopicDecoder } from '../../addons/registry/serde/topic-decoder.ts'
 import { schemaKeyOf } from '../../addons/registry/serde/wire.ts'
 import type { Client, ConsumedRecord } from '../../client/index.ts'
 import type { DecodedField } from '../../client/records/record-json.ts'
+import { RecordView } from '../../client/records/record-view.ts'
 import type { CommandContext } from './context.ts'
 import { fileCodec, openSchemas, type SchemaOptions } from './record-schemas.ts'
 
@@ -101,8 +102,9 @@ class DecodingReader implements RecordReader {
     const shown: ShownRecord[] = []
     for (const record of batch) {
       if (shown.length >= max) break
-      const keyHasId = decodesKeys && decoder?.note('key', record) === true
-      const valueHasId = decoder?.note('value', record) === true
+      const mayHaveId = decoder !== undefined && !isPlainView(record)
+      const keyHasId = mayHaveId && decodesKeys && decoder.note('key', record)
+      const valueHasId = mayHaveId && decoder.note('value', record)
       // Most records of a project have no schema, and should be printed at full speed.
       if (!keyHasId && !valueHasId && !hasFile) {
         if (filter?.matches(record) ?? true) shown.push(record)
@@ -152,8 +154,9 @@ class DecodingReader implements RecordReader {
       return undefined
     }
     // A numeric key often seems to start with a schema ID, and so may a value without a schema.
-    const isPlain = found?.failure === 'unknown' && (part === 'key' || isImplied)
-    if (found !== undefined && !isPlain) this.#report(record, part, found.message)
+    const mayBePlain = found?.failure === 'unknown' || mayBeLong(record, part)
+    if (found !== undefined && !(mayBePlain && (part === 'key' || isImplied)))
+      this.#report(record, part, found.message)
     return undefined
   }
 
@@ -164,6 +167,13 @@ class DecodingReader implements RecordReader {
     const problem = `Cannot decode ${what}, so it is ${use} unchanged. ${reason}`
     this.#context.error(`samsa: ${printableLines(problem)}\n`)
   }
+}
+
+/** Rules out a schema ID without creating the key, value and headers of the view. */
+function isPlainView(record: ConsumedRecord): boolean {
+  if (!(record instanceof RecordView) || record.headerCount > 0) return false
+  const { bytes, keyStart, keyLength, valueStart, valueLength } = record
+  return (keyLength <= 0 || bytes[keyStart] !== 0) && (valueLength <= 0 || bytes[valueStart] !== 0)
 }
 
 /**

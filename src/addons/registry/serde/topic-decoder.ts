@@ -149,6 +149,13 @@ export function schemaKeyIn(record: RecordToDecode, part: Part): SchemaKey | und
   return bytes === null ? undefined : schemaKeyOf(bytes, schemaHeader(record.headers, part))
 }
 
+const LONG_BYTES = 8
+
+/** Whether the part can be a 64-bit integer, which usually starts with a zero byte too. */
+export function mayBeLong(record: RecordToDecode, part: Part): boolean {
+  return record[part]?.length === LONG_BYTES && schemaHeader(record.headers, part) === undefined
+}
+
 const FORMATS = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' } as const
 
 /** Returns a label such as "Avro shop.Order, schema 7". */
