@@ -58,7 +58,7 @@ export function schemaNamed(
 ): Promise<RegisteredSchema> {
   const { registry } = schemas.registry()
   if ('subject' in name) return registry.version(name.subject)
-  if (Number.isInteger(name.id)) return registry.schema(name.id, name.forSubject)
+  if (Number.isInteger(name.id)) return registry.currentSchema(name.id, name.forSubject)
   throw new ConsoleError('Specify the schema by a subject or by an integer ID.', 400)
 }
 

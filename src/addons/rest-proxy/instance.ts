@@ -73,7 +73,7 @@ interface SeekTarget extends TopicPartition {
 }
 
 interface BlockingRecord {
-  readonly partition: TopicPartition
+  readonly partition: TopicPartition & { readonly topicId: string }
   readonly record: ConsumedRecord
 }
 
@@ -368,7 +368,10 @@ export class Instance {
         if (typeof text !== 'string') {
           if (restError === undefined && text !== undefined) {
             restError = text
-            blocked = { partition: { topic: part.topic, partition: part.partition }, record }
+            blocked = {
+              partition: { topic: part.topic, topicId: part.topicId, partition: part.partition },
+              record,
+            }
           }
           this.consumer.seek(part, record.offset)
           break
@@ -399,7 +402,8 @@ export class Instance {
       await this.#textOf(partition, record)
   }
 
-  async #textOf(part: TopicPartition, record: ConsumedRecord): Promise<string> {
+  async #textOf(part: BlockingRecord['partition'], record: ConsumedRecord): Promise<string> {
+    const { topic, topicId } = part
     const { format } = this.settings
     const { offset } = record
     const decoded = async (of: 'key' | 'value'): Promise<string> => {
@@ -408,7 +412,7 @@ export class Instance {
         if (bytes === null) return 'null'
         if (!hasSchema(format)) return plainJson(format, bytes)
         const header = schemaHeader(record.headers, of)
-        return await this.session.schemas.decode(format, bytes, header, `${part.topic}-${of}`)
+        return await this.session.schemas.decode(format, bytes, header, { topic, topicId, of })
       } catch (error) {
         const what = `The ${of} at offset ${offset} of ${formatTopicPartition(part)} cannot be read as ${format}`
         const why = asError(error).message.replace(/\.$/, '')

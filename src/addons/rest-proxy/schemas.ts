@@ -12,6 +12,8 @@ import type {
   RegistryError,
   RegistryOptions,
 } from '../registry/serde/registry-client.ts'
+import { SchemaCache } from '../registry/serde/schema-cache.ts'
+import { type Part, subjectOf as topicSubject } from '../registry/serde/schema-choice.ts'
 import type { SchemaRecords } from '../registry/serde/schema-records.ts'
 import { RestError } from '../../net/rest/exchange.ts'
 import { reject } from './call.ts'
@@ -68,7 +70,7 @@ export class Schemas {
   readonly #options: Omit<RegistryOptions, 'clock'> | undefined
   /** The cached schemas by selector digest, oldest first. */
   readonly #choices = new Map<string, { until: number; chosen: ChosenSchema }>()
-  #records: SchemaRecords | undefined
+  #cache: SchemaCache | undefined
 
   constructor(clock: Clock, options: Omit<RegistryOptions, 'clock'> | undefined) {
     this.#clock = clock
@@ -118,26 +120,26 @@ export class Schemas {
     format: SchemaFormat,
     bytes: Uint8Array,
     header: Uint8Array | undefined,
-    subject: string,
+    { topic, topicId, of }: { topic: string; topicId: string; of: Part },
   ): Promise<string> {
-    const decoded = await (await this.#loadSchemaRecords()).decode(bytes, header, subject)
+    const cache = await this.#loadCache()
+    cache.checkTopic(topic, topicId)
+    const decoded = await cache.records.decode(bytes, header, topicSubject(topic, of))
     if (decoded === undefined) throw new Error('it does not start with a schema ID')
     if (formatOf(decoded.type) === format) return decoded.json
     throw new Error(`its schema (ID ${decoded.id}) has the format ${formatOf(decoded.type)}`)
   }
 
-  async #loadSchemaRecords(): Promise<SchemaRecords> {
-    if (this.#records !== undefined) return this.#records
+  async #loadCache(): Promise<SchemaCache> {
+    if (this.#cache !== undefined) return this.#cache
     const options = { ...this.requireRegistry(), clock: this.#clock }
     const { RegistryClient, SchemaRecords: Records } = await loadFormats()
-    return (this.#records ??= new Records(new RegistryClient(options), {
-      isStandard: true,
-      protobuf: { isStandard: true },
-    }))
+    const style = { isStandard: true, protobuf: { isStandard: true } }
+    return (this.#cache ??= new SchemaCache(() => new Records(new RegistryClient(options), style)))
   }
 
   async #choose(selector: SchemaSelector): Promise<ChosenSchema> {
-    const records = await this.#loadSchemaRecords()
+    const { records } = await this.#loadCache()
     const { subject, registered } = await find(records, selector)
     const { id, schema } = registered
     const version =

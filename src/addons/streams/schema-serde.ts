@@ -3,6 +3,7 @@
 import { systemClock } from '../../../base/clock.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import { invalid } from './arguments.ts'
+import { FIND_OUTDATED } from './schema-watch.ts'
 import type { Serde } from './serdes.ts'
 
 export interface SchemaSerdeOptions<T> {
@@ -67,5 +68,6 @@ export async function schemaSerde<T = unknown>(
     const value = serde.deserialize(bytes)
     return check === undefined ? (value as T) : check(value)
   }
-  return { ...serde, deserialize }
+  const watched = { [FIND_OUTDATED]: () => registry.findOutdated() }
+  return { ...serde, ...watched, deserialize }
 }

@@ -139,7 +139,7 @@ export async function produce(context: CommandContext, words: readonly string[])
     options['bootstrap-server'],
     async (client: Client) => {
       const encoders = await openEncoders(context, { topic, options, impliedRegistry, mayBeDump })
-      const { writers } = encoders
+      const { writers, checkTopic } = encoders
       const applyOptions = await withFixedKey(placeRecord, options.key, encoders)
       const lookUpLimits = () => topicLimitsOf(client, topic, sending.compression)
       const lookUpSizeLimit = async () => (await lookUpLimits()).maxBytes
@@ -150,7 +150,7 @@ export async function produce(context: CommandContext, words: readonly string[])
       const destination = { client, topic, partitioning, applyOptions }
       const send = async (input: Batches, preview?: Preview): Promise<number> => {
         const batches = hasTimes ? await withTimestampCheck(destination, input, preview) : input
-        const sender = new Sender(context, client, topic, sending)
+        const sender = new Sender(context, client, topic, { ...sending, checkTopic })
         try {
           for await (const batch of batches) {
             await sender.send(batch, applyOptions)

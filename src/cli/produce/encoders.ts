@@ -6,6 +6,7 @@ import { type Part, subjectOf } from '../../addons/registry/serde/schema-choice.
 import { isSchemaError, SUBJECT_NOT_FOUND } from '../../addons/registry/serde/schema-errors.ts'
 import { EncodingError, TopicEncoder } from '../../addons/registry/serde/topic-encoder.ts'
 import { columnTypesOf } from '../../addons/seed/column-types.ts'
+import type { ProducerOptions } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { fileCodec, type Formats, openSchemas } from '../shared/record-schemas.ts'
 import { SCHEMA_ID, type SchemaOptions, type SchemaWriter } from '../shared/record-schemas.ts'
@@ -21,6 +22,8 @@ export interface Encoders {
   readonly writers: SchemaWriters
   /** Undefined without a registry. */
   readonly findSchema?: TopicCopyOptions['findSchema']
+  /** Stops the producer before it sends outdated schema IDs. Undefined without a registry. */
+  readonly checkTopic?: ProducerOptions['checkTopic']
   /** Set if the values need a subject that does not exist, unless they name their source. */
   readonly missingSubject?: StartFailure | undefined
 }
@@ -72,7 +75,22 @@ export async function openEncoders(context: CommandContext, settings: Settings):
     topic: encoder,
     writers: { key: fixed.key, value },
     findSchema: (wanted) => formats.findSchema(registry, wanted),
+    checkTopic: topicCheck(registry),
     missingSubject: missing,
+  }
+}
+
+/** The first topic ID is checked too, because the first line can come long after the start. */
+function topicCheck(registry: RegistryClient): ProducerOptions['checkTopic'] {
+  let checkedId: string | undefined
+  return async (topic, topicId) => {
+    const problem = topicId === checkedId ? undefined : await registry.findOutdated()
+    if (problem !== undefined) {
+      throw new StartFailure(
+        `${problem}, so consumers of ${topic} would misread further records. Run the command again.`,
+      )
+    }
+    checkedId = topicId
   }
 }
 

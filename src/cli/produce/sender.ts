@@ -280,7 +280,7 @@ export class Sender {
       this.#context.error(`samsa: ${error.message}; waiting\n`)
       return
     }
-    if (this.#client.isMisadvertised(error)) this.#abort(error)
+    if (error instanceof StartFailure || this.#client.isMisadvertised(error)) this.#abort(error)
     // The first error of an outage is often not the one that lasts, such as NOT_ENOUGH_REPLICAS.
     const kind = error instanceof KafkaError ? error.errorCode : 'connection'
     if (this.#reportedErrors.has(kind) || this.#failure !== undefined) return

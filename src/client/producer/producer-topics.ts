@@ -23,6 +23,11 @@ export interface TopicLookupOptions extends Pick<Partitioning, 'ignoresKeys' | '
   readonly roundRobinStart?: number
   /** The maximum size of a batch before compression (batch.size). Default: 512 KiB. */
   readonly batchBytes?: number | undefined
+  /**
+   * Called after each lookup, before any record is sent to the topic with this ID. A rejection is
+   * reported to `onRetriableError`, and the lookup is retried.
+   */
+  readonly checkTopic?: ((name: string, topicId: string) => Promise<void>) | undefined
 }
 
 export interface LookupEvents {
@@ -107,6 +112,8 @@ export class ProducerTopics {
           this.forget(topic)
           throw outdatedIdError(topic.name)
         }
+        const { checkTopic } = this.#options
+        if (checkTopic !== undefined) await checkTopic(topic.name, found.topicId)
         topic.hasLostPartitions =
           topic.missingPartitions.observe(lacksUsedPartition(topic, found)) >= MAX_STALE_METADATA_MS
         // Records are repartitioned only when none is in flight, which preserves the order for each

@@ -155,6 +155,8 @@ export class RegistryClient {
   /** The schema cache, with the least recently used entry first. */
   readonly #cache = new Map<SchemaKey, Entry>()
   #cachedLength = 0
+  /** The schema that each ID had when it was first fetched, for `findOutdated`. */
+  readonly #firstSeen = new Map<SchemaKey, { id: number; subject: string; digest: string }>()
 
   /** Throws RegistryError if a URL is invalid. No request is sent yet. */
   constructor(options: RegistryOptions) {
@@ -178,6 +180,7 @@ export class RegistryClient {
       pending: this.#fetchByKey(key, subject).then(
         ({ id, length, digest, ...parsed }) => {
           entry.digest = digest
+          if (typeof key === 'number') this.#noteSeen(key, subject, digest)
           if (this.#cache.get(cacheKey) === entry) this.#cachedLength += entry.length = length
           this.#evict()
           return (entry.found = { id: typeof key === 'number' ? key : id, ...parsed })
@@ -210,12 +213,37 @@ export class RegistryClient {
 
   /** Like `schema`, but always asks the registry. */
   async currentSchema(id: number, subject = ''): Promise<RegisteredSchema> {
-    return this.#dropOutdated({ ...(await this.#fetchByKey(id, subject)), id })
+    return this.#dropOutdated({ ...(await this.#fetchByKey(id, subject)), id }, subject)
   }
 
   async version(subject: string, version: number | 'latest' = 'latest'): Promise<RegisteredSchema> {
     const response = await this.#fetchSchema('GET', `${pathOf(subject)}/versions/${version}`)
-    return this.#dropOutdated(await this.#parseSchema(response, subject))
+    return this.#dropOutdated(await this.#parseSchema(response, subject), subject)
+  }
+
+  /**
+   * Fetches again each schema that this client has returned, and describes the first ID that has
+   * lost its schema. Call it when a topic has a new ID, as after a restart without data.
+   */
+  async findOutdated(): Promise<string | undefined> {
+    for (const { id, subject, digest } of this.#firstSeen.values()) {
+      const now = await this.#fetchByKey(id, subject).catch((error: unknown) => {
+        if (!(error instanceof RegistryError)) return { digest: '' }
+        // A user may be allowed to read a subject, but not its schemas by ID.
+        if (error.status === 403) return { digest }
+        if (error.status === 404) return undefined
+        throw error
+      })
+      if (now === undefined) return `The schema registry no longer has schema ${id}`
+      if (now.digest !== digest) return `The schema registry has given ID ${id} to another schema`
+    }
+    return undefined
+  }
+
+  #noteSeen(id: number, subject: string, digest: string): void {
+    const key = cacheKeyOf(id, subject)
+    if (this.#firstSeen.size < MAX_CACHED_SCHEMAS && !this.#firstSeen.has(key))
+      this.#firstSeen.set(key, { id, subject, digest })
   }
 
   /** Returns the latest version number. A subject without a prefix is in the context of `referrer`. */
@@ -424,7 +452,11 @@ export class RegistryClient {
   }
 
   /** Drops every other result that is cached under the ID of this schema, for any subject. */
-  #dropOutdated({ length: _length, digest, ...found }: ParsedSchema): RegisteredSchema {
+  #dropOutdated(
+    { length: _length, digest, ...found }: ParsedSchema,
+    subject: string,
+  ): RegisteredSchema {
+    this.#noteSeen(found.id, subject, digest)
     for (const [key, entry] of this.#cache) {
       const hasId = key === found.id || String(key).startsWith(`${found.id} `)
       if (hasId && entry.digest !== digest) this.#drop(key, entry)

@@ -106,7 +106,7 @@ export class SchemaRecords {
     decodedWith,
   }: SchemaSelector): Promise<SelectedWriter> {
     const own =
-      decodedWith && (await this.registry.schema(decodedWith.id, subject).catch(ifUnknown))
+      decodedWith && (await this.registry.currentSchema(decodedWith.id, subject).catch(ifUnknown))
     const fits = own && own.schema.type === decodedWith.type && hasName(own, decodedWith.name)
     const registered = fits ? own : await this.registry.version(subject, version)
     return { ...this.writer(registered, message), registered }

@@ -19,6 +19,7 @@ import { isStreamsError } from '../errors.ts'
 import { deadLetterTime, type ErrorPolicy } from '../failure-policy.ts'
 import type { CacheBudget } from '../cache-budget.ts'
 import type { RecordCounts } from '../record-counts.ts'
+import type { SchemaWatch } from '../schema-watch.ts'
 import { MemoryEntries } from '../state/entries.ts'
 import type { StateStore } from '../state/state-store.ts'
 import { Task } from '../task.ts'
@@ -65,6 +66,7 @@ export interface WorkerOptions {
   readonly replicas: Replicas
   readonly standbys: Standbys
   readonly watch: TopicWatch
+  readonly schemas: SchemaWatch
   readonly monitor: StallMonitor
   readonly warnings: Warnings
   readonly drops: DropWarnings
@@ -166,6 +168,7 @@ export class Worker {
       const { partition, positions } = task.active
       for (const [topic, { next, topicId }] of positions) {
         drops.noteTopic(topic, topicId)
+        this.#options.schemas.note(topic, topicId)
         consumer.seek({ topic, partition }, next)
       }
       task.isVerified = true
@@ -284,7 +287,7 @@ export class Worker {
 
   /** Queues the records. Returns false instead if a changelog was emptied. */
   async #distribute(polled: readonly PolledPartition[]): Promise<boolean> {
-    const { monitor, persist, watch } = this.#options
+    const { monitor, persist, schemas, watch } = this.#options
     if (polled.some((one) => this.#taskOf(one)?.active.isContinuedBy(one) === false)) {
       const wait = requestWait(
         'to check the internal topics',
@@ -296,6 +299,12 @@ export class Worker {
       }
       if ((await monitor.during(wait, persist(verify))).includes(false)) return false
       polled = await monitor.during(wait, this.#checkRecreated(polled))
+    }
+    for (const { topic, topicId, records } of polled) {
+      // The schemas of a new cluster may be registered later than its topics are created.
+      if (records.length === 0 || !schemas.needsCheck(topic, topicId)) continue
+      const check = persist(() => schemas.check(topic, topicId))
+      await monitor.during(requestWait('to check the schemas', [topic]), check)
     }
     await this.#keyPartitions.check(polled)
     for (const fetched of polled) {
