@@ -54,9 +54,37 @@ export async function recordReader(
   showsKeys: boolean,
   filter?: RecordFilter,
 ): Promise<RecordReader> {
-  const isNeeded = !options.keepsBytes || filter !== undefined
-  const opened = isNeeded ? await openSchemas(context, options) : undefined
-  if (opened === undefined) return plainReader(context, filter, isNeeded)
+  if (options.keepsBytes && filter === undefined) return plainReader(context, filter, false)
+  const open = () => openReader(context, options, showsKeys, filter)
+  const isLazy = options.isImplied && options['schema-registry'] !== undefined
+  return isLazy ? lazyReader(plainReader(context, filter, false), open) : open()
+}
+
+/** Uses `plain` until a record may have a schema ID, because the formats take a while to load. */
+function lazyReader(plain: RecordReader, open: () => Promise<RecordReader>): RecordReader {
+  let decoding: RecordReader | undefined
+  let client: Client | undefined
+  return {
+    async read(topic, records, max) {
+      if (decoding === undefined && !records.every(isPlainView)) {
+        decoding = await open()
+        if (client !== undefined) decoding.watch(client)
+      }
+      return (decoding ?? plain).read(topic, records, max)
+    },
+    watch: (watched) => void (client = watched),
+    finish: () => (decoding ?? plain).finish(),
+  }
+}
+
+async function openReader(
+  context: CommandContext,
+  options: ReaderOptions,
+  showsKeys: boolean,
+  filter: RecordFilter | undefined,
+): Promise<RecordReader> {
+  const opened = await openSchemas(context, options)
+  if (opened === undefined) return plainReader(context, filter, true)
   const { formats, connect } = opened
   const settings = { avroLengthPrefix: options['avro-length-prefix'] }
   const files = {
