@@ -129,7 +129,7 @@ export function internalTopicsOf({ groupId, topology }: StreamsGroup): InternalT
     [...each.repartitionSourceTopics, ...each.stateChangelogTopics].map(({ name }) => name),
   )
   const all = [...new Set(found)].filter((name) => !inputs.has(name))
-  const isOwn = (name: string): boolean => name.startsWith(`${groupId}-`) && isStreamsTopic(name)
+  const isOwn = (name: string): boolean => isStreamsTopic(name, groupId)
   const warning = all
     .filter((name) => !isOwn(name))
     .map(

@@ -67,8 +67,18 @@ describe('compareOutput', () => {
     ['random topic names that are not masked', ['a-qwert 7'], ['a-zxcvb 7']],
     ['a random name without a digit', ['a-qw3rt 7', 'a-zx4vb 7'], ['a-po1uy 7', 'a-lkjhg 7']],
     ['internal topics', ['_a 7', 'a-changelog 7'], ['_a 7', '_a 7', 'a-changelog 8']],
+    [
+      'the generated topics of a foreign-key join',
+      ['a-KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000014-topic 7'],
+      ['a-KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000014-topic 8'],
+    ],
   ])('ignores %s', (_, calm, hazard) => {
     expect(messages(calm, hazard)).toEqual([])
+  })
+
+  test("compares a user's topic whose name ends like that of a named foreign-key join", () => {
+    const record = 'billing-subscription-response-topic 7'
+    expect(messages([record], [record, record])).toHaveLength(1)
   })
 
   test("finds a change in a topic's only record", () => {
