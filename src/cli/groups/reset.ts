@@ -9,6 +9,7 @@ import {
   type ResetTarget,
   targetOffsets,
 } from '../../client/index.ts'
+import { groupPositions } from '../../client/admin/positions.ts'
 import { mapInBatches } from '../../client/admin/topic-batches.ts'
 import { byTopic } from '../../client/topic-partition.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
@@ -124,7 +125,8 @@ export async function planReset(
   const scopes = topics.length > 0 ? topics : await defaultScopes(client, group, report)
   const changes = await findChanges(context, client, { group, report, scopes, target })
   if (changes.length === 0) throw new StartFailure(`Group ${group} has no offsets to shift.`)
-  if (target.to === 'shift') warnOfShift(context, report!, changes, target.by)
+  if (target.to === 'shift')
+    await warnOfShift(context, client, { report: report!, changes, by: target.by })
   if (report === undefined) {
     context.error(
       `Group ${printable(group)} does not exist. The reset creates it as a consumer group.\n`,
@@ -198,16 +200,18 @@ async function findChanges(
   return changes
 }
 
-function warnOfShift(
+/** This needs the broker's own count, because a report's lag also excludes deleted records. */
+async function warnOfShift(
   context: CommandContext,
-  report: GroupReport,
-  changes: OffsetChange[],
-  by: number,
-): void {
-  for (const { topic, partition, offset, endOffset, lag } of report.partitions) {
-    const warning = shiftWarning({ offset: offset!, lag }, endOffset ?? 0, by)
-    if (warning && changes.some((one) => one.topic === topic && one.partition === partition))
-      context.error(notice(`${topic}-${partition}: ${warning}`))
+  client: Client,
+  { report, changes, by }: { report: GroupReport; changes: OffsetChange[]; by: number },
+): Promise<void> {
+  if (report.type !== 'share') return
+  const positions = await groupPositions(client, report)
+  for (const { topic, partition, endOffset } of changes) {
+    const { offset = 0, lag = null } = positions.get(topic)?.get(partition) ?? {}
+    const warning = shiftWarning({ offset, lag }, endOffset, by)
+    if (warning) context.error(notice(`${topic}-${partition}: ${warning}`))
   }
 }
 

@@ -1,6 +1,7 @@
 // `samsa groups` against an in-memory broker.
 import { beforeEach, expect, test } from 'vitest'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
@@ -226,6 +227,20 @@ test('shifts several groups, and changes none if one cannot be reset', async () 
   ])
   expect(error).toContain('Skipping t:1, where a has no offset to shift.')
 })
+
+test.each(['consumer', 'share'])(
+  'counts deleted records neither as lag nor as finished by a %s group',
+  async (type) => {
+    heartbeat(type, 0)
+    heartbeat(type, -1)
+    await run(harness, 'groups reset g --topic t:0 --to-earliest')
+    const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }]
+    link.sendRequest(DeleteRecords, 2, { topics, timeoutMs: 1000 })
+    expect(JSON.parse((await run(harness, 'groups describe g --json')).out).lag).toBe(1)
+    const { error } = await run(harness, 'groups reset g --topic t:0 --shift-by 2 --dry-run')
+    expect(error).toBe('')
+  },
+)
 
 test('warns if the shift of a share group counts from before finished records', async () => {
   heartbeat('share', 0)
