@@ -102,7 +102,6 @@ export interface SeedSchema {
   readonly parsed: Schema
 }
 
-/** An ACL with the codes of CreateAcls. */
 /** The committed offsets of one group in one topic. */
 export interface SeedOffsets {
   readonly group: string

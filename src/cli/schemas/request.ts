@@ -84,7 +84,8 @@ function checkSubjects(action: Action & { readonly name: string }, subjects: rea
 }
 
 function versionOf(text: string | undefined): Request['version'] {
-  if (text === undefined || text === 'latest') return text
+  if (text === undefined) return undefined
+  if (text === 'latest') return text
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
   throw usageFailure(
     `Invalid value '${text}' for --version: expected a positive integer or latest.`,

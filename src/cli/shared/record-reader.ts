@@ -168,9 +168,10 @@ class DecodingReader implements RecordReader {
     const found = decoder?.decodeKnown(part, record)
     if (found !== undefined && 'json' in found)
       return { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }
-    if (found?.failure === 'unavailable') {
+    const missed = found !== undefined && 'failure' in found ? found : undefined
+    if (missed?.failure === 'unavailable') {
       const advice = isImplied ? ' To print the records without decoding them, pass --raw.' : ''
-      throw new StartFailure(found.message + advice)
+      throw new StartFailure(missed.message + advice)
     }
     try {
       // The file applies after a failure too, because plain data can start like a schema ID.
@@ -182,9 +183,9 @@ class DecodingReader implements RecordReader {
       return undefined
     }
     // A numeric key often seems to start with a schema ID, and so may a value without a schema.
-    const mayBePlain = found?.failure === 'unknown' || mayBeLong(record, part)
-    if (found !== undefined && !(mayBePlain && (part === 'key' || isImplied)))
-      this.#report(record, part, found.message)
+    const mayBePlain = missed?.failure === 'unknown' || mayBeLong(record, part)
+    if (missed !== undefined && !(mayBePlain && (part === 'key' || isImplied)))
+      this.#report(record, part, missed.message)
     return undefined
   }
 
