@@ -47,7 +47,7 @@ const OTHER_JOBS: readonly Advice[] = [
     advice: "Samsa has no container, so run Apache Kafka's scripts as 'samsa kafka TOOL'.",
   },
   {
-    typed: 'get|create|describe|alter|delete|rm|reset',
+    typed: 'get|create|describe|alter|delete|rm',
     advice: "Put 'topics' or 'groups' before the action.",
   },
 ]

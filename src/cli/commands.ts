@@ -43,6 +43,13 @@ interface Command {
 
 export const COMMANDS: readonly Command[] = [
   {
+    name: 'init',
+    group: 'broker',
+    summary: "Write samsa.yaml, which declares the project's broker",
+    run: async (context, words) => (await import('./project/init.ts')).init(context, words),
+    declaration: async () => (await import('./project/init.ts')).initDeclaration,
+  },
+  {
     name: 'start',
     group: 'broker',
     summary: 'Start a broker, in the foreground or with --detach',
@@ -53,12 +60,33 @@ export const COMMANDS: readonly Command[] = [
       ])
       return start(context, words, startBroker)
     },
-    declaration: async () => (await import('./start/command.ts')).startDeclaration,
+    declaration: async () => (await import('./start/declaration.ts')).startDeclaration,
+  },
+  {
+    name: 'env',
+    group: 'broker',
+    summary: 'Give an application the addresses of the broker',
+    run: async (context, words) => (await import('./project/env.ts')).env(context, words),
+    declaration: async () => (await import('./project/env.ts')).envDeclaration,
+  },
+  {
+    name: 'restart',
+    group: 'broker',
+    summary: 'Start the broker again with the present samsa.yaml',
+    run: async (context, words) => (await import('./project/restart.ts')).restart(context, words),
+    declaration: async () => (await import('./project/restart.ts')).restartDeclaration,
+  },
+  {
+    name: 'reset',
+    group: 'broker',
+    summary: "Delete the broker's data, and load the seed again",
+    run: async (context, words) => (await import('./project/reset.ts')).reset(context, words),
+    declaration: async () => (await import('./project/reset.ts')).resetDeclaration,
   },
   {
     name: 'status',
     group: 'broker',
-    summary: 'Show the state and addresses of a background broker',
+    summary: 'Show the state and addresses of the broker',
     run: async (context, words) => (await import('./background/status.ts')).status(context, words),
     declaration: async () => (await import('./background/status.ts')).statusDeclaration,
   },
@@ -72,7 +100,7 @@ export const COMMANDS: readonly Command[] = [
   {
     name: 'stop',
     group: 'broker',
-    summary: 'Stop a background broker',
+    summary: 'Stop the broker',
     run: async (context, words) => (await import('./background/stop.ts')).stop(context, words),
     declaration: async () => (await import('./background/stop.ts')).stopDeclaration,
   },
@@ -241,7 +269,7 @@ export const COMMANDS: readonly Command[] = [
   {
     name: 'seed',
     group: 'data',
-    summary: 'Load a seed folder into a running cluster',
+    summary: 'Apply a seed folder to a running cluster',
     run: async (context, words) => (await import('./seed/command.ts')).runSeed(context, words),
     declaration: async () => (await import('./seed/command.ts')).seedDeclaration,
   },

@@ -7,6 +7,7 @@ import { systemRandom } from '../../base/random.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { runCommand } from './commands.ts'
 import type { CommandContext } from './shared/context.ts'
+import { serveRequests } from './process/control-channel.ts'
 import { inputFile, standardInput } from './process/input-file.ts'
 import { thisMachine } from './process/machine.ts'
 import { type Invocation, programAnywhere, programName } from '../platform/shell.ts'
@@ -68,6 +69,7 @@ function contextOfProcess(): CommandContext {
     input: standardInput,
     inputFile,
     ready: notifyLauncher,
+    serveRequests,
     tellLauncher,
     screen: () => ({
       rows: process.stdout.rows ?? Infinity,

@@ -16,6 +16,7 @@ import { StartFailure } from '../../base/start-failure.ts'
  * start removes it.
  */
 export const WRITE_PROBE = '.samsa-lock-probe'
+export const GIT_IGNORE = '.gitignore'
 
 /**
  * Creates the directory if it is missing and locks it. The caller must release the lock. Throws
@@ -27,11 +28,8 @@ export async function claimDataDirectory(
   warn?: (message: string) => void,
 ): Promise<DirectoryLock> {
   try {
-    const existed = fs.stat(directory) !== undefined
-    createDirectory(fs, directory)
+    createDataDirectory(fs, directory)
     probeWrite(fs, directory)
-    // Keep a data directory that is inside a Git checkout from being committed.
-    if (!existed) writeFile(fs, join(directory, '.gitignore'), Buffer.from('*\n'))
     // `rm -rf DIR/*` leaves the hidden clean-shutdown marker behind, which would wrongly tell the
     // controller that no data was lost.
     if (fs.stat(join(directory, META_PROPERTIES)) === undefined) removeCleanShutdown(fs, directory)
@@ -44,7 +42,18 @@ export async function claimDataDirectory(
   }
 }
 
-/** Locks an existing directory. Throws StartFailure, with the message `inUse` if it has an owner. */
+/** Creates the directory unless it exists, and returns whether it is new. */
+export function createDataDirectory(fs: FileSystem, directory: string): boolean {
+  const isNew = fs.stat(directory) === undefined
+  createDirectory(fs, directory)
+  // Keep a data directory that is inside a Git checkout from being committed.
+  if (isNew) writeFile(fs, join(directory, GIT_IGNORE), Buffer.from('*\n'))
+  return isNew
+}
+
+/**
+ * Locks an existing directory. Throws StartFailure, with the message `inUse` if it has an owner.
+ */
 export async function lockOrFail(
   fs: FileSystem,
   directory: string,

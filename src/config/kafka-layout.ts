@@ -7,6 +7,11 @@ import type { BrokerValues } from './shortcuts.ts'
 
 /** The folder's launcher sets samsa.kafka.layout, so that it also applies to a tutorial's files. */
 export const LAYOUT_VARIABLE = 'SAMSA_KAFKA_LAYOUT'
+/**
+ * The variable in which kafka-server-start.sh passes the path of server.log. Its name does not
+ * start with SAMSA_ or KAFKA_, because such variables are read as configuration keys.
+ */
+export const SERVER_LOG_VARIABLE = 'SERVER_LOG_OF_SAMSA'
 export const STAND_IN_NODE_ID = 10_000
 export const ZOOKEEPER_PORT = 2181
 

@@ -12,10 +12,15 @@ export function listenersFromAdvertised(advertised: string): string {
     .join(',')
 }
 
-/** Like `listenersFromAdvertised`, but an address that only this machine can use stays on loopback. */
+/**
+ * Like `listenersFromAdvertised`, but on loopback. A shell often has the variable of a Compose
+ * project, whose host names must not open a broker outside a container to the network.
+ */
 export function localListenersFromAdvertised(advertised: string): string {
   return entriesOf(advertised)
-    .map((entry) => (LOOPBACK_ENTRY.test(entry) ? entry : listenersFromAdvertised(entry)))
+    .map((entry) =>
+      LOOPBACK_ENTRY.test(entry) ? entry : entry.replace(/:\/\/.*:(?=\d+$)/, '://localhost:'),
+    )
     .join(',')
 }
 

@@ -1,7 +1,7 @@
 // Merges all configuration sources into one BrokerConfig. In increasing precedence, they are the
-// defaults, the profile, server.properties, the environment and the command line. This file also
-// reports invalid values and unknown or removed keys. The caller passes in the file's text and the
-// environment.
+// defaults, the profile, server.properties or samsa.yaml, the environment and the command line.
+// This file also reports invalid values and unknown or removed keys. The caller passes in the
+// file's text and the environment.
 import { assert } from '../../base/assert.ts'
 import { isSamePath } from '../../storage/fs/path.ts'
 import {
@@ -49,7 +49,19 @@ import { initialValue, parseLenient } from './value.ts'
 /** The source of a value, in increasing precedence. */
 type Source = 'default' | 'profile' | 'file' | 'environment' | 'command line'
 
+/** A configuration key in samsa.yaml. */
+export interface ProjectSetting {
+  readonly name: string
+  readonly value: string
+  /** The file and the line, for messages. */
+  readonly origin: string
+}
+
 export interface ConfigInput {
+  /** What samsa.yaml declares. `port` applies unless a later source sets the listeners. */
+  readonly project?:
+    | { readonly settings: readonly ProjectSetting[]; readonly port: number | undefined }
+    | undefined
   /** A server.properties file. `name` is used in messages. */
   readonly file?: { readonly name: string; readonly text: string }
   readonly environment?: Environment
@@ -76,7 +88,7 @@ export interface BrokerConfig {
   get<Name extends BrokerKeyName>(name: Name): BrokerValue<Name>
   /** The value as DescribeConfigs prints it. */
   text(name: BrokerKeyName): string | null
-  sourceOf(name: BrokerKeyName): Source
+  sourceOf(name: string): Source
   /**
    * Every key that the user or the profile has set, including listener-prefixed and plugin keys,
    * with its unparsed value. Kafka calls this the static configuration.
@@ -132,11 +144,14 @@ export function loadConfig(input: ConfigInput = {}): BrokerConfig {
     state.settings.set('listeners', { text: input.defaultListeners, source: 'default' })
   }
   const isFromAdvertised = listenOnAdvertised(state)
+  gatherProject(state, input)
   applyContainer(state)
   applyProfile(state, input.scopes)
   resolveNodeId(state)
   const hasOwnListeners = state.settings.get('listeners')?.source === 'profile'
-  if (input.port !== undefined) applyPort(state, input.port)
+  if (input.port !== undefined) applyPort(state, input.port, 'command line')
+  else if (input.project?.port !== undefined && !isAboveFile(state.settings.get('listeners')))
+    applyPort(state, input.project.port, 'file')
   warnIfPortsDiffer(state)
   warnOfUnknownClasses(state)
   const origin = { hasOwnListeners, isFromAdvertised }
@@ -175,6 +190,17 @@ function gatherFile(
   for (const { name, value, line } of parseProperties(file.text)) {
     gatherProperty(state, { name, value, origin: `${file.name}, line ${line}` }, 'file', isStrict)
   }
+}
+
+/** Runs after the later sources, because they may also derive a key, such as `listeners`. */
+function gatherProject(state: LoadState, { project, strict = false }: ConfigInput): void {
+  for (const setting of project?.settings ?? [])
+    if (!isAboveFile(state.settings.get(setting.name)))
+      gatherProperty(state, setting, 'file', strict)
+}
+
+function isAboveFile(setting: Setting | undefined): boolean {
+  return SOURCES.indexOf(setting?.source ?? 'default') > SOURCES.indexOf('file')
 }
 
 function gatherProperty(
@@ -278,11 +304,17 @@ function splitAssignment(assignment: string, option: string): { name: string; va
 
 function gatherAssignment(state: LoadState, assignment: string): void {
   const { name, value } = splitAssignment(assignment, '--set')
-  const advice = removedAdvice(name)
-  if (advice !== undefined) throw usageFailure(`${name} (from --set) is not supported: ${advice}.`)
-  if (!isKnown(name)) throw usageFailure(unknownKeyMessage(name, '--set'))
-  checkValue(name, value, '--set')
+  checkAssignment(name, value, '--set')
   state.settings.set(name, { text: value, source: 'command line' })
+}
+
+/** Like `checkValue`, but also rejects an unknown or removed key. */
+export function checkAssignment(name: string, value: string, origin: string): void {
+  const advice = removedAdvice(name)
+  if (advice !== undefined)
+    throw usageFailure(`${name} (from ${origin}) is not supported: ${advice}.`)
+  if (!isKnown(name)) throw usageFailure(unknownKeyMessage(name, origin))
+  checkValue(name, value, origin)
 }
 
 /**
@@ -439,7 +471,7 @@ function listenWherePublished(settings: Map<string, Setting>, advertised: string
   }
 }
 
-function applyPort({ settings }: LoadState, port: number): void {
+function applyPort({ settings }: LoadState, port: number, source: Source): void {
   const advertised = settings.get('advertised.listeners')
   const moved = withClientPort(port, {
     listeners: settings.get('listeners')?.text ?? brokerKey('listeners')!.defaultValue!,
@@ -451,9 +483,9 @@ function applyPort({ settings }: LoadState, port: number): void {
       'Cannot apply --port because `listeners` contains only controller listeners. Add a ' +
         'listener for clients.',
     )
-  settings.set('listeners', { text: moved.listeners, source: 'command line' })
+  settings.set('listeners', { text: moved.listeners, source })
   if (moved.advertised === undefined || moved.advertised === advertised?.text) return
-  settings.set('advertised.listeners', { text: moved.advertised, source: 'command line' })
+  settings.set('advertised.listeners', { text: moved.advertised, source })
 }
 
 const SOURCES: readonly Source[] = ['default', 'profile', 'file', 'environment', 'command line']
@@ -541,7 +573,7 @@ function brokerConfig(state: LoadState, listenersOrigin: ListenersOrigin): Broke
   const config = {
     get,
     text: (name: BrokerKeyName) => texts.get(name) ?? brokerKey(name)!.defaultValue,
-    sourceOf: (name: BrokerKeyName): Source => settings.get(name)?.source ?? 'default',
+    sourceOf: (name: string): Source => settings.get(name)?.source ?? 'default',
     explicit,
     warnings: state.warnings,
     debugMessages: state.debugMessages,

@@ -11,6 +11,12 @@ import { readFile, removeFile, replaceFile, writeFile } from '../fs/whole-file.t
 export const META_PROPERTIES = 'meta.properties'
 export const PARTITION_METADATA = 'partition.metadata'
 export const MIRROR_STATE = 'samsa.mirror.json'
+/** Marks a directory that has seed records. */
+export const SEEDED = 'samsa.seeded'
+/** The name of meta.properties while `samsa reset` removes the data. */
+export const ERASING = '.samsa-erasing'
+/** Marks a data directory from the end of `samsa reset` until it is formatted again. */
+export const ERASED = '.samsa-erased'
 export const CLEAN_SHUTDOWN = '.kafka_cleanshutdown'
 /** An empty file in the directory of a partition that failed to open because it is damaged. */
 export const DAMAGE_MARKER = 'samsa.damaged'

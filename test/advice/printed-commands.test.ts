@@ -83,7 +83,7 @@ const ROWS: Record<string, (project: Project) => Promise<{ text: string }>> = {
     return project.seed('{ records: [{ value: b }] }')
   },
   'a seed with more partitions': async (project) => {
-    await project.seed('{ partitions: 1 }')
+    await project.seed('{ partitions: 1, records: [{ value: a }] }')
     return project.seed('{ partitions: 2, records: [{ value: a, partition: 1 }] }')
   },
 }

@@ -106,7 +106,7 @@ test.each([
   ['produce a -k alice', 'Pass --key to'],
   ['produce a --property key.separator=:', 'requires parse.key=true'],
   ['start -daemon', 'pass --detach'],
-  ['down -v', 'remove the folder samsa-data'],
+  ['down -v', 'samsa reset'],
   ['compose up -d', "use 'docker compose'"],
   ['acl list', "'samsa kafka acls'"],
   ['topics lst', 'Expected list, create'],

@@ -2,12 +2,13 @@
 // command's section of docs/reference/commands.md.
 export const NOTES: Readonly<Record<string, readonly string[]>> = {
   start: [
-    '`--detach` waits without a timeout, and fails if a broker is already running in the data directory.',
+    '`--detach` waits without a timeout, and fails if a broker with other options is running in the data directory.',
     'Each background broker needs its own port and data directory. With `--memory`, the directory holds only its log and control socket.',
   ],
+  env: ['It sets the same address variables as `samsa run`, and none that starts with `SAMSA_`.'],
   status: [
     'If the broker has `log.dirs`, pass the first of them as `--data-dir`.',
-    'In the JSON, `state` is `starting`, `running`, `stopping`, `stopped`, `unresponsive` (no response within 5 seconds) or `foreground` (a broker without `--detach` uses the directory). `bootstrapServers` is the address of a running broker.',
+    'In the JSON, `state` is `starting`, `running`, `stopping`, `stopped`, `unresponsive` (no response within 5 seconds) or `foreground` (a process without a control socket, such as a mirror, uses the directory). `bootstrapServers` is the address of a running broker.',
     '`status` and `stop` use a control socket in the data directory, or a named pipe on Windows. Only the user who started the broker, or an administrator, can use it.',
   ],
   logs: [

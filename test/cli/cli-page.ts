@@ -112,7 +112,7 @@ Error messages go to standard error. Some commands have additional rules:
 | \`run\` | The exit code of your command. It is 127 if the command cannot be started, and 128 plus the signal number if a signal ends it. |
 | \`ready\` | 1 if the broker is not ready. |
 | \`status\` | 1 if no broker is running, or if it is starting, stopping or not responding. |
-| \`stop\` | 0 also if no broker was running, and 1 if the project has a cluster or a broker in the foreground. |
+| \`stop\` | 0 also if no broker was running, and 1 if the project has a cluster, or a broker without a control socket. |
 | \`produce\` | 1 if any line was not sent. |
 | \`consume\` | 1 if a key or value could not be decoded with its schema. |
 | \`schemas check\` | 1 if the schema is invalid or incompatible. |
@@ -137,6 +137,7 @@ causes a warning, and so does an option without effect.
 `
 
 const TERMINAL_GUIDE = '[Working from the command line](../guides/terminal.md)'
+const PROJECT_FILE = '[The project file](project.md)'
 const BACKGROUND_GUIDE =
   '[Run the broker in the background](../guides/terminal.md#run-the-broker-in-the-background)'
 
@@ -144,6 +145,9 @@ const BACKGROUND_GUIDE =
 const GUIDES: Readonly<Record<string, string>> = {
   start:
     '[Getting started](../guides/getting-started.md) and the [configuration keys](configuration.md)',
+  init: PROJECT_FILE,
+  restart: PROJECT_FILE,
+  reset: PROJECT_FILE,
   status: BACKGROUND_GUIDE,
   logs: BACKGROUND_GUIDE,
   stop: BACKGROUND_GUIDE,

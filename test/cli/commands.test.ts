@@ -17,7 +17,7 @@ test('the overview lists every command once, under the heading of its task', asy
   await runCommand(context, ['--help'])
   const listed = [...context.printed.out.matchAll(/^ {2}([a-z-]+) /gm)].map(([, name]) => name!)
   expect(listed.toSorted()).toEqual(COMMANDS.map(({ name }) => name).toSorted())
-  expect(context.printed.out).toMatch(/^Run a broker:\n {2}start /m)
+  expect(context.printed.out).toMatch(/^Run a broker:\n {2}init /m)
   expect(context.printed.out).toMatch(/^Work with topics, records and groups:\n {2}topics /m)
 })
 

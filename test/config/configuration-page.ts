@@ -67,7 +67,7 @@ several sources set a key, the first one in this list wins:
 
 1. The command line
 2. Environment variables
-3. The properties file
+3. The properties file, or else [\`samsa.yaml\`](project.md)
 4. The [development profile](#the-development-profile)
 5. The key's default
 
@@ -95,8 +95,8 @@ example, \`KAFKA_NUM_PARTITIONS=3\` sets \`num.partitions=3\`.
 - At startup, Samsa logs one warning that lists the \`KAFKA_\` variables that match no key.
 - \`SAMSA_\` variables set the \`samsa.\` keys. For example, \`SAMSA_LOG_LEVEL\` sets \`samsa.log.level\`. An unknown \`SAMSA_\`
   variable is an error.
-- If you set \`KAFKA_ADVERTISED_LISTENERS\` but not \`listeners\`, Samsa listens on the advertised ports on all interfaces.
-  Outside a container, an advertised \`localhost\` stays on loopback.
+- If you set \`KAFKA_ADVERTISED_LISTENERS\` but not \`listeners\`, Samsa listens on the advertised ports: on loopback,
+  or in its container image on all interfaces.
 
 The [container image](container-image.md) has further variables and defaults.
 

@@ -83,7 +83,7 @@ test.each([
       },
     })
     expect(config.listeners.map(({ name, host, port }) => [name, host, port])).toEqual([
-      ['PLAINTEXT', '', 19_092],
+      ['PLAINTEXT', v4, 19_092],
       ['PLAINTEXT_HOST', v4, 9092],
       ['V6', v6, 7],
     ])

@@ -315,9 +315,10 @@ export const COMMAND_IMPORTS = [
   'config -> start',
   'groups -> kafka-tools',
   'kafka-home -> kafka-tools',
-  'kafka-home -> start',
   'kafka-tools -> log',
   'mirror -> start',
+  'project -> background',
+  'project -> start',
   'run -> kafka-tools',
   'start -> background',
 ]

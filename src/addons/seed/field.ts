@@ -1,5 +1,5 @@
-// Reads seed.yaml field by field. Every error names the file and the line. An error in a field also
-// names the field's path.
+// Reads seed.yaml and samsa.yaml field by field. Every error names the file and the line. An error
+// in a field also names the field's path.
 import { isTooDeep } from '../../../base/json-nesting.ts'
 import { closestMatch } from '../../../base/nearest.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
@@ -40,7 +40,7 @@ const YAML_ERRORS: Readonly<Record<string, string>> = {
   BAD_SCALAR_START: 'put quotes around text that starts with a special character, as in "|"',
   RESOURCE_EXHAUSTION: TOO_DEEP,
   MULTIPLE_DOCS: 'the file must contain only one document',
-  TAG_RESOLVE_FAILED: 'a seed cannot contain tags. Put quotes around text that starts with !',
+  TAG_RESOLVE_FAILED: 'the file cannot contain tags. Put quotes around text that starts with !',
 }
 
 /** Parses a YAML file and returns its root. Rejects with StartFailure. */
@@ -115,15 +115,19 @@ export class Field {
     return node.type === 'PLAIN' && ['', '~', 'null'].includes(String(node.value))
   }
 
+  /** The file and the line, such as `seed.yaml:3`. */
+  get place(): string {
+    const { file, lines } = this.#source
+    return `${file}:${lines.linePos(this.#start).line || 1}`
+  }
+
   fail(message: string): never {
     throw usageFailure(this.located(message))
   }
 
   /** Puts the file, the line and the field's path in front of the message. */
   located(message: string): string {
-    const { file, lines } = this.#source
-    const path = this.#path === '' ? '' : `${this.#path}: `
-    return `${file}:${lines.linePos(this.#start).line || 1}: ${path}${message}`
+    return `${this.place}: ${this.#path === '' ? '' : `${this.#path}: `}${message}`
   }
 
   text(): string {

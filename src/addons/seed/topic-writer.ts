@@ -127,17 +127,17 @@ export async function originOfRecords(
     .map((count) => splitByPartition(data!.records, count, partitioner))
   const isSeeded = (index: number) => layouts.every((parts) => parts[index]?.length)
   const used = [...ends.keys()].filter((index) => ends[index]! > 0)
+  const ranges = await rangesOf(requests, name, ends)
+  const oldestIn = (partition: number) => oldestRecord(requests, ranges[partition]!)
+  if (data === undefined) {
+    const all = await finishAll(used.map(oldestIn))
+    return all.some((one) => one && one.producerId >= MIN_PRODUCER_ID) ? 'another seed' : 'unknown'
+  }
   const partition = used.find(isSeeded) ?? used[0]
-  if (partition === undefined) return 'unknown'
-  let oldest: { readonly producerId: number; readonly offset: number } | undefined
-  await requests.scan((await rangesOf(requests, name, ends))[partition]!, ([first]) => {
-    oldest = { producerId: first!.producerId, offset: first!.offset }
-    return false
-  })
+  const oldest = partition === undefined ? undefined : await oldestIn(partition)
   if (oldest === undefined) return 'unknown'
   const { producerId, offset } = oldest
   if (producerId < MIN_PRODUCER_ID) return offset === 0 ? 'a client' : 'unknown'
-  if (data === undefined) return 'another seed'
   const isWrittenWith = (limit: number): boolean =>
     layouts.some(
       (parts) => producerIdOf(topicId, fingerprintOf(topic, parts, limit)) === producerId,
@@ -145,6 +145,15 @@ export async function originOfRecords(
   if (isWrittenWith(data.maxBatchBytes)) return 'this seed'
   const { configs } = await requests.describeConfigs(name, [SIZE_KEY])
   return isWrittenWith(Number(configs[0]?.value)) ? 'this seed' : 'another seed'
+}
+
+async function oldestRecord(requests: TopicRequests, range: OffsetRange) {
+  let oldest: { readonly producerId: number; readonly offset: number } | undefined
+  await requests.scan(range, ([first]) => {
+    oldest = { producerId: first!.producerId, offset: first!.offset }
+    return false
+  })
+  return oldest
 }
 
 /** Markers and producer IDs store the fingerprint, so it must not change for an existing seed. */

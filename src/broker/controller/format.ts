@@ -10,9 +10,11 @@ import { METADATA_TOPIC } from '../../../protocol/codes.ts'
 import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
+import { readFile, removeFile, replaceFile } from '../../../storage/fs/whole-file.ts'
 import {
   CLEAN_SHUTDOWN,
+  ERASED,
+  ERASING,
   META_PROPERTIES,
   type MetaProperties,
   readCleanShutdown,
@@ -89,6 +91,7 @@ export function formatDirectory(options: FormatOptions): DirectoryIdentity {
   if (voters !== undefined || options.isObserver === true) writeInitialVoters(options, voters)
   const identity = { clusterId, nodeId, directoryId }
   writeMetaProperties(fs, directory, identity)
+  removeFile(fs, join(directory, ERASED))
   return identity
 }
 
@@ -247,8 +250,12 @@ const ALLOWED_FILES = new Set([
 /** Throws StartFailure if an unformatted directory contains unknown files. */
 export function rejectUnknownFiles(fs: FileSystem, directory: string): void {
   if (fs.stat(directory) === undefined) return
-  const foreign = fs.readdir(directory).filter((name) => !isAllowedFile(fs, directory, name))
-  if (foreign.length === 0) return
+  const names = fs.readdir(directory)
+  if (names.includes(ERASING))
+    throw new StartFailure(`A reset of ${directory} was interrupted. Run 'samsa reset' again.`)
+  const foreign = names.filter((name) => !isAllowedFile(fs, directory, name))
+  // The user's files were already there when this was a data directory.
+  if (foreign.length === 0 || names.includes(ERASED)) return
   if (foreign.includes('cluster.json')) {
     throw new StartFailure(
       `${directory} contains the nodes of a cluster. Start them with 'samsa cluster start ` +

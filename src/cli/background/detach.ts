@@ -1,62 +1,66 @@
 // `samsa start --detach` runs the same command line again in a background process, and shows that
 // process's log until the broker is ready or has failed.
+import { kindOf } from '../../../base/failure-kind.ts'
 import { createLogger, type Logger } from '../../../base/logger.ts'
-import { CONTROL_SOCKET } from '../../../storage/directory/background-files.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { removeFile } from '../../../storage/fs/whole-file.ts'
 import { rejectUnknownFiles } from '../../broker/controller/format.ts'
 import { claimDataDirectory, directoryFailure } from '../../config/data-directory.ts'
-import type { BrokerConfig } from '../../config/load.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
-import { withPrivateFiles } from '../shared/private-files.ts'
-import type { CommandContext } from '../shared/context.ts'
-import { ControlTimeout } from '../process/control-channel.ts'
-import { withProgramName } from '../shared/hints.ts'
-import { brokerChannel, requestStatus } from '../shared/background-control.ts'
-import { commandFor } from './directory.ts'
+import { brokerChannel, type BrokerStatus, requestStatus } from '../shared/background-control.ts'
 import { logPath, LogReader, rotateIfFull } from '../shared/background-log.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { withProgramName } from '../shared/hints.ts'
+import { withPrivateFiles } from '../shared/private-files.ts'
+import { outranks } from './claim.ts'
+import { commandFor } from './directory.ts'
 import { type BrokerProcess, type SpawnBroker, spawnBroker } from './process.ts'
-import { type BackgroundBroker, serveInBackground } from './serve.ts'
+import { POLL_INTERVAL_MS, PROGRESS_INTERVAL_MS, settledStatus } from './progress.ts'
+import { reuseBroker, type WantedBroker } from './reuse.ts'
+import { BACKGROUND_VARIABLE } from './serve.ts'
 
-/**
- * The environment variable that marks the background process. Its name does not start with SAMSA_,
- * because such variables are read as configuration keys.
- */
-const BACKGROUND_VARIABLE = 'DETACHED_SAMSA_BROKER'
+/** How long a concurrent start may hold the directory's lock before it has a control socket. */
+const RIVAL_PAUSE_MS = 200
 
-const POLL_INTERVAL_MS = 20
-/** How long the log may be silent before the wait is reported. */
-const PROGRESS_INTERVAL_MS = 5000
-
-export interface DetachOptions extends Omit<BackgroundBroker, 'directory'> {
-  /** The arguments of `samsa start`. */
-  readonly words: readonly string[]
-  readonly config: BrokerConfig
+export interface DetachOptions extends WantedBroker {
+  readonly inMemory: boolean
+  /** Whether the broker comes from samsa.yaml. */
+  readonly isDeclared: boolean
+  /** The broker's working directory. Default: that of this process. */
+  readonly folder?: string | undefined
 }
 
+/** Starts the broker, or applies the seed if the same broker already runs. */
 export async function detach(
   context: CommandContext,
-  { words, config, ...broker }: DetachOptions,
+  options: DetachOptions,
   spawn: SpawnBroker = spawnBroker,
 ): Promise<number> {
-  const directory = config.logDirectories[0]!
-  if (context.environment[BACKGROUND_VARIABLE] !== undefined) {
-    return serveInBackground(context, { ...broker, directory })
-  }
+  const { words, directory, folder } = options
   rejectInheritedFiles(words)
+  const found = await runningOrPrepared(context, options).catch(async (error: unknown) => {
+    if (kindOf(error)?.name !== 'directory-in-use') throw error
+    await context.pause(RIVAL_PAUSE_MS)
+    return runningOrPrepared(context, options)
+  })
+  if (!(found instanceof LogReader)) return reuseBroker(context, options, found)
   const interrupted = context.stopSignal()
-  let reader: LogReader
   let child: BrokerProcess
   try {
-    reader = await prepareDirectory(context, directory, broker.inMemory)
-    child = spawn(words, { ...context.environment, [BACKGROUND_VARIABLE]: '1' }, logPath(directory))
+    const environment = { ...context.environment, [BACKGROUND_VARIABLE]: '1' }
+    child = spawn(words, environment, logPath(directory), folder)
   } catch (error) {
     throw directoryFailure(directory, error)
   }
-  const exitCode = await waitUntilReady(context, { directory, child, reader, interrupted })
-  if (exitCode !== 0) return exitCode
-  if (config.get('samsa.log.format') === 'json') {
+  const failure = await waitUntilReady(context, { directory, child, reader: found, interrupted })
+  if (failure !== undefined) {
+    // Two scripts of one project often start its broker at the same time.
+    const rival = await runningBroker(context, options)
+    if (rival !== undefined) return reuseBroker(context, options, rival)
+    context.error(failure.text)
+    return failure.exitCode
+  }
+  if (options.isJson) {
     const facts = { pid: child.pid, logFile: logPath(directory) }
     jsonLog(context).info('Running in the background', facts)
   } else context.log(nextSteps(context, directory, child))
@@ -82,48 +86,39 @@ function rejectInheritedFiles(words: readonly string[]): void {
   }
 }
 
-/**
- * Creates the directory and removes the socket of a killed broker. Returns a reader at the end of
- * the log. Throws StartFailure if a broker is using the directory.
- */
-async function prepareDirectory(
-  context: CommandContext,
-  directory: string,
-  inMemory: boolean,
-): Promise<LogReader> {
-  const { fs } = withPrivateFiles(context)
-  // Fail before anything is created if the path is too long for a socket.
-  brokerChannel(directory)
-  await rejectIfRunning(context, directory)
-  // Do not leave a log in a directory that the broker is going to reject.
-  if (!inMemory && fs.stat(join(directory, META_PROPERTIES)) === undefined) {
-    rejectUnknownFiles(fs, directory)
-  }
-  // The lock keeps two concurrent starts from removing each other's socket.
-  const lock = await claimDataDirectory(fs, directory)
-  try {
-    const socketFile = join(directory, CONTROL_SOCKET)
-    if (fs.stat(socketFile) !== undefined) {
-      await rejectIfRunning(context, directory)
-      removeFile(fs, socketFile)
-    }
-    return new LogReader(fs, directory, rotateIfFull(fs, directory))
-  } finally {
-    lock.release()
-  }
+/** Returns the broker that runs in the directory, unless it would make way for the new one. */
+async function runningBroker(context: CommandContext, options: DetachOptions) {
+  const running = await settledStatus(context, options.directory)
+  return running && !outranks({ ...options, isForeground: false }, running) ? running : undefined
 }
 
-async function rejectIfRunning(context: CommandContext, directory: string): Promise<void> {
+/**
+ * Returns the broker that already runs. Otherwise creates the directory, and returns a reader at
+ * the end of the log. Rejects with StartFailure if another process is using the directory.
+ */
+async function runningOrPrepared(
+  context: CommandContext,
+  options: DetachOptions,
+): Promise<BrokerStatus | LogReader> {
+  const { directory, inMemory } = options
+  const { fs } = withPrivateFiles(context)
   try {
-    if ((await requestStatus(directory)) === undefined) return
+    // Fail before anything is created if the path is too long for a socket.
+    brokerChannel(directory)
+    const running = await runningBroker(context, options)
+    if (running !== undefined) return running
+    // Do not leave a log in a directory that the broker is going to reject.
+    if (!inMemory && fs.stat(join(directory, META_PROPERTIES)) === undefined)
+      rejectUnknownFiles(fs, directory)
+    const lock = await claimDataDirectory(fs, directory)
+    try {
+      return new LogReader(fs, directory, rotateIfFull(fs, directory))
+    } finally {
+      lock.release()
+    }
   } catch (error) {
-    if (!(error instanceof ControlTimeout)) throw error
+    throw directoryFailure(directory, error)
   }
-  throw new StartFailure(
-    `A broker is already running in the background in ${directory}. Run ` +
-      `'${commandFor(context, 'stop', directory)}' to stop it, or choose another directory with ` +
-      '--data-dir.',
-  )
 }
 
 /**
@@ -141,14 +136,14 @@ interface Startup {
 }
 
 /**
- * Prints the broker's log until the broker is ready, and then returns 0. If the broker exits with
- * an error message, returns its exit code. There is no timeout, because recovery and seeding take
+ * Prints the broker's log until the broker is ready. If the broker exits with an error message,
+ * returns that message and the exit code. There is no timeout, because recovery and seeding take
  * as long as the data requires.
  */
 async function waitUntilReady(
   context: CommandContext,
   { directory, child, reader, interrupted }: Startup,
-): Promise<number> {
+): Promise<{ readonly text: string; readonly exitCode: number } | undefined> {
   let isInterrupted = false
   void interrupted.then(() => {
     isInterrupted = true
@@ -172,13 +167,13 @@ async function waitUntilReady(
     }
     if (outcome === true && !isInterrupted) {
       context.log(errorText.replaceAll(/^samsa: .*\n/gm, ''))
-      return 0
+      return undefined
     }
     if (typeof outcome === 'boolean') readiness = isReady(context, directory, child)
     else if (outcome !== undefined) {
       if (errorText !== '') {
-        context.error(errorText.split(LOG_LINE)[0]!)
-        return typeof outcome === 'number' && outcome > 0 ? outcome : EXIT_FAILURE
+        const exitCode = typeof outcome === 'number' && outcome > 0 ? outcome : EXIT_FAILURE
+        return { text: errorText.split(LOG_LINE)[0]!, exitCode }
       }
       if (isInterrupted)
         throw new StartFailure('The start was interrupted. The broker has stopped.')

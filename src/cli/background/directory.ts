@@ -1,25 +1,25 @@
-// A background broker is identified by its data directory, which holds its control socket and its
-// log. With --memory, no topics or metadata are stored there.
+// A broker is identified by its data directory, which holds its control socket and, in the
+// background, its log. With --memory, no topics or metadata are stored there.
 import { isSamePath, join } from '../../../storage/fs/path.ts'
 import { logDirectoryIn } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Advice } from '../shared/alias.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
-import { projectDirectory } from '../shared/project-broker.ts'
+import { declaredFolder, projectDirectory } from '../shared/project-folder.ts'
 
 export const DIRECTORY_OPTION = {
   'data-dir': {
     type: 'string',
     short: 'd',
     value: 'DIR',
-    doc: "Select the background broker by its data directory (default: the project's samsa-data)",
+    doc: "Select the broker by its data directory (default: the project's samsa-data)",
   },
 } as const
 
 export const BY_ADDRESS: Advice = {
   typed: '-p|--port|-b|--bootstrap-server',
-  advice: 'Select a background broker by its data directory, with --data-dir DIR.',
+  advice: 'Select a broker by its data directory, with --data-dir DIR.',
 }
 
 /**
@@ -39,7 +39,7 @@ export function selectedDirectory(context: CommandContext, option: string | unde
   )
 }
 
-/** Whether any broker has locked the directory, including one in the foreground. */
+/** Whether a process has locked the directory. */
 export async function isInUse({ fs }: CommandContext, directory: string): Promise<boolean> {
   return fs.stat(directory) !== undefined && fs.isHeld(directory)
 }
@@ -50,6 +50,10 @@ export function commandFor(context: CommandContext, name: string, directory: str
   return `samsa ${name}${option}`
 }
 
-function isDefault({ environment }: CommandContext, directory: string): boolean {
-  return isSamePath(directory, logDirectoryIn(environment))
+function isDefault(context: CommandContext, directory: string): boolean {
+  const isDeclared = declaredFolder(context) !== undefined
+  return isSamePath(
+    directory,
+    isDeclared ? projectDirectory(context) : logDirectoryIn(context.environment),
+  )
 }

@@ -5,6 +5,7 @@ import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { DIRECTORY_OPTION, selectedDirectory } from './directory.ts'
 import { logPath, LogReader } from '../shared/background-log.ts'
+import { statusIn } from '../shared/project-broker.ts'
 
 export const logsDeclaration = {
   name: 'logs',
@@ -33,6 +34,7 @@ export const logsDeclaration = {
 } as const satisfies CommandDeclaration
 
 const POLL_INTERVAL_MS = 200
+const BRIEF_TIMEOUT_MS = 500
 
 export async function logs(context: CommandContext, words: readonly string[]): Promise<number> {
   if (/^(dump|verify|index|repair)$/.test(words[0] ?? '')) {
@@ -48,6 +50,13 @@ export async function logs(context: CommandContext, words: readonly string[]): P
     )
   }
   const directory = selectedDirectory(context, options['data-dir'])
+  // The log matters most if the broker does not respond.
+  const running = await statusIn(context, directory, BRIEF_TIMEOUT_MS).catch(() => undefined)
+  if (running?.isForeground) {
+    throw new StartFailure(
+      `The broker in ${directory} runs in the foreground, so its log is in its terminal.`,
+    )
+  }
   if (context.fs.stat(logPath(directory)) === undefined) {
     throw new StartFailure(
       `There is no broker log in ${directory}. Only 'samsa start --detach' writes one. Select ` +

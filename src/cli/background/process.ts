@@ -19,6 +19,7 @@ export type SpawnBroker = (
   words: readonly string[],
   environment: Environment,
   logFile: string,
+  workingDirectory?: string,
 ) => BrokerProcess
 
 /**
@@ -27,7 +28,7 @@ export type SpawnBroker = (
  */
 const OWNER_ONLY = 0o600
 
-export const spawnBroker: SpawnBroker = (words, environment, logFile) => {
+export const spawnBroker: SpawnBroker = (words, environment, logFile, cwd) => {
   const output = openSync(logFile, 'a', OWNER_ONLY)
   try {
     const args = [...process.execArgv, process.argv[1]!, 'start', ...words]
@@ -35,6 +36,7 @@ export const spawnBroker: SpawnBroker = (words, environment, logFile) => {
       ...IN_BACKGROUND,
       stdio: ['ignore', output, output],
       env: environment,
+      cwd,
     })
     child.unref()
     return {

@@ -1,99 +1,274 @@
-// The background process of `samsa start --detach`. It runs the broker as `samsa start` does, and
-// adds the control socket and the size limit of the log.
+// Runs a broker so that other commands can find it: with a control socket and a record on disk, and
+// in the background with a limited log. A broker in the foreground also runs if that is impossible.
 import type { Alarm } from '../../../base/clock.ts'
-import { EXIT_FAILURE, usageFailure } from '../../../base/start-failure.ts'
-import { LAST_ADDRESS } from '../../../storage/directory/background-files.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { BROKER_RECORD, LAST_ADDRESS } from '../../../storage/directory/background-files.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { writeFile } from '../../../storage/fs/whole-file.ts'
-import { withPrivateFiles } from '../shared/private-files.ts'
-import type { BrokerDetails, CommandContext } from '../shared/context.ts'
-import { serveRequests } from '../process/control-channel.ts'
-import { version } from '../shared/version.ts'
-import {
-  brokerChannel,
-  type BrokerRequest,
-  type BrokerStatus,
-  type StopResult,
+import { removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { rejectUnknownFiles } from '../../broker/controller/format.ts'
+import { createDataDirectory, GIT_IGNORE } from '../../config/data-directory.ts'
+import type { ControlServer } from '../process/control-channel.ts'
+import type {
+  BrokerRequest,
+  BrokerStatus,
+  Launch,
+  NextStart,
+  SeedLog,
+  StopResult,
 } from '../shared/background-control.ts'
 import { withSizeLimit } from '../shared/background-log.ts'
+import { isAnswering, type Ports, readRecord, writeRecord } from '../shared/broker-record.ts'
+import type { BrokerDetails, CommandContext } from '../shared/context.ts'
+import { withPrivateFiles } from '../shared/private-files.ts'
+import { version } from '../shared/version.ts'
+import { type Claimant, claimSocket, isTaken } from './claim.ts'
+
+/**
+ * The environment variable that marks the background process. Its name does not start with SAMSA_,
+ * because such variables are read as configuration keys.
+ */
+export const BACKGROUND_VARIABLE = 'DETACHED_SAMSA_BROKER'
 
 const SOCKET_CHECK_MS = 1000
 
-export interface BackgroundBroker {
-  readonly directory: string
-  readonly inMemory: boolean
+export interface ServedBroker extends Claimant, Pick<Launch, 'words'> {
+  readonly dataDirectory: string
+  readonly settings: () => Promise<Launch['settings']>
   /** Runs the broker in this process until it stops, and resolves with the exit code. */
-  readonly run: (context: CommandContext) => Promise<number>
+  readonly run: (context: CommandContext, registration: Registration) => Promise<number>
 }
 
-export async function serveInBackground(
-  context: CommandContext,
-  { directory, inMemory, run }: BackgroundBroker,
-): Promise<number> {
-  const { pid } = process
-  let state: BrokerStatus['state'] = 'starting'
-  let details: BrokerDetails | undefined
-  let requestStop: (reason: string) => void
-  const stopRequest = new Promise<string>((resolve) => {
-    requestStop = resolve
-  })
-  let reportExit: (result: StopResult) => void
-  const exit = new Promise<StopResult>((resolve) => {
-    reportExit = resolve
-  })
-  const handle = async (request: unknown): Promise<BrokerStatus | StopResult> => {
-    const { name } = request as BrokerRequest
-    if (name === 'status') {
-      const uptimeMs = Math.round(context.uptime())
-      return { state, pid, version: version(), uptimeMs, inMemory, ...details }
-    }
-    if (name !== 'stop')
-      throw usageFailure(
-        `The background broker received the unknown command '${String(name)}': expected ` +
-          'status or stop.',
+/** The broker's side of the socket and the record. */
+export interface Registration {
+  /** Whether commands find another broker in the directory. */
+  readonly isTaken: boolean
+  readonly lastPorts: Ports
+  ready(broker: ReadyBroker): void
+}
+
+interface ReadyBroker {
+  readonly details: BrokerDetails
+  readonly ports: Ports
+  readonly allPorts: readonly number[]
+  readonly applySeed: (() => Promise<SeedLog>) | undefined
+}
+
+/** With 'denied' the broker has only the record, and with 'none' it writes nothing. */
+type Access = ControlServer | 'taken' | 'denied' | 'none'
+
+/** Resolves when the broker has stopped. Rejects with StartFailure. */
+export function serve(context: CommandContext, broker: ServedBroker) {
+  return new BrokerServer(context, broker).run()
+}
+
+class BrokerServer {
+  readonly #context: CommandContext
+  readonly #broker: ServedBroker
+  readonly #stopRequest = Promise.withResolvers<string>()
+  readonly #exit = Promise.withResolvers<StopResult>()
+  /** Both are resolved now, because the working directory may be removed later. */
+  readonly #workingDirectory: string
+  readonly #dataDirectory: string
+  #state: BrokerStatus['state'] | 'stopped' = 'starting'
+  #access: Access = 'none'
+  #ready: ReadyBroker | undefined
+  #next: NextStart | undefined
+  #nextCheck: Alarm | undefined
+  #isNewDirectory = false
+
+  constructor(context: CommandContext, broker: ServedBroker) {
+    this.#context = context
+    this.#broker = broker
+    this.#workingDirectory = context.machine?.absolute('.') ?? '.'
+    this.#dataDirectory = context.machine?.absolute(broker.dataDirectory) ?? broker.dataDirectory
+  }
+
+  async run(): Promise<{ readonly exitCode: number; readonly next: NextStart | undefined }> {
+    const context = this.#context
+    const { directory, isForeground, inMemory } = this.#broker
+    if (context.serveRequests !== undefined)
+      this.#access = isForeground ? await this.#tryToClaim() : await this.#claim()
+    // A broker on disk notices the removal of its directory itself.
+    if (inMemory || this.#access === 'taken') this.#checkLater()
+    const stopped = Promise.race([context.stopSignal(), this.#stopRequest.promise])
+    void stopped.then(() => (this.#state = this.#state === 'stopped' ? 'stopped' : 'stopping'))
+    const log = isForeground
+      ? context.log
+      : withSizeLimit(withPrivateFiles(context).fs, directory, context.log)
+    let exitCode = EXIT_FAILURE
+    try {
+      exitCode = await this.#broker.run(
+        {
+          ...context,
+          log,
+          stopSignal: () => stopped,
+          ready: (responses) => this.#announce(responses),
+        },
+        {
+          isTaken: this.#access === 'taken',
+          lastPorts: this.#isRecorded() ? readRecord(context, directory).ports : {},
+          ready: (broker) => this.#register(broker),
+        },
       )
-    requestStop('samsa stop')
-    return exit
+      return { exitCode, next: this.#next }
+    } finally {
+      this.#close(exitCode)
+    }
   }
-  const advice = 'Another broker is already starting in this data directory.'
-  const server = await serveRequests(brokerChannel(directory), handle, advice)
-  // A broker on disk notices the removal of its directory itself. One in memory would keep its
-  // port, with no way to stop it.
-  let nextCheck: Alarm | undefined
-  const checkSocket = (): void => {
-    if (!server.isReachable()) return requestStop('control socket removed or moved')
-    nextCheck = context.clock.at(context.clock.monotonic() + SOCKET_CHECK_MS, checkSocket)
+
+  #claim(): Promise<ControlServer> {
+    return claimSocket(this.#context, this.#broker, (request) =>
+      this.#handle(request as BrokerRequest),
+    )
   }
-  if (inMemory) checkSocket()
-  const saveAddress = (servers: string): void =>
-    writeFile(context.fs, join(directory, LAST_ADDRESS), Buffer.from(servers))
-  let exitCode = EXIT_FAILURE
+
+  async #tryToClaim(): Promise<Access> {
+    const { fs } = this.#context
+    const { directory } = this.#broker
+    try {
+      // Leave nothing in a directory that is not a data directory.
+      if (fs.stat(join(directory, META_PROPERTIES)) === undefined) rejectUnknownFiles(fs, directory)
+      this.#isNewDirectory = createDataDirectory(fs, directory)
+    } catch (error) {
+      if (error instanceof StartFailure || codeOf(error) !== '') return 'none'
+      throw error
+    }
+    try {
+      return await this.#claim()
+    } catch (error) {
+      if (!(error instanceof StartFailure) && codeOf(error) === '') throw error
+      if (isTaken(error)) return 'taken'
+      const { running } = readRecord(this.#context, directory)
+      return running !== undefined && (await isAnswering(running)) ? 'none' : 'denied'
+    }
+  }
+
+  #checkLater(): void {
+    const { clock } = this.#context
+    this.#nextCheck = clock.at(clock.monotonic() + SOCKET_CHECK_MS, () => void this.#checkSocket())
+  }
+
+  /** Notices a socket that was removed, and takes over one that another broker has left. */
+  async #checkSocket(): Promise<void> {
+    const access = this.#access
+    if (typeof access === 'object' && !access.isReachable()) {
+      // In the background, the broker would keep its ports, with no way to stop it.
+      if (!this.#broker.isForeground)
+        return this.#stopRequest.resolve('control socket removed or moved')
+      this.#release()
+    } else if (access === 'taken' && this.#context.fs.stat(this.#broker.directory) !== undefined) {
+      const server = await this.#claim().catch(() => undefined)
+      if (this.#state === 'stopped') return server?.close()
+      this.#access = server ?? 'taken'
+      this.#record(this.#ready?.details)
+    }
+    this.#checkLater()
+  }
+
+  #release(): void {
+    if (typeof this.#access === 'object') this.#access.close()
+    this.#access = 'taken'
+  }
+
+  async #handle(request: BrokerRequest): Promise<unknown> {
+    const { words, settings, isForeground } = this.#broker
+    if (request.name === 'status') return this.#status()
+    if (request.name === 'seed') return (await this.#ready?.applySeed?.()) ?? []
+    if (request.name === 'release') {
+      this.#release()
+      return true
+    }
+    if (request.name === 'launch') {
+      const workingDirectory = this.#workingDirectory
+      const ports = this.#ready?.allPorts ?? []
+      return { words, workingDirectory, settings: await settings(), ports } satisfies Launch
+    }
+    if (request.name !== 'stop')
+      throw usageFailure(`The broker received the unknown command '${String(request.name)}'.`)
+    if (isForeground) this.#next = request.next
+    this.#stopRequest.resolve(`samsa ${request.next ?? 'stop'}`)
+    return this.#exit.promise
+  }
+
+  #status(): BrokerStatus {
+    const { inMemory, isForeground } = this.#broker
+    return {
+      state: this.#state === 'stopped' ? 'stopping' : this.#state,
+      pid: process.pid,
+      version: version(),
+      uptimeMs: Math.round(this.#context.uptime()),
+      inMemory,
+      isForeground,
+      dataDirectory: this.#dataDirectory,
+      ...this.#ready?.details,
+    }
+  }
+
+  #register(broker: ReadyBroker): void {
+    this.#ready = broker
+    this.#record(broker.details)
+    if (!this.#broker.isForeground) this.#saveAddress(broker.details.bootstrapServers)
+  }
+
+  /** `start --detach` returns when it sees this state, so the banner must be in the log by now. */
+  #announce(responses: Parameters<NonNullable<CommandContext['ready']>>[0]): void {
+    if (this.#state === 'starting') this.#state = 'running'
+    this.#context.ready?.(responses)
+  }
+
+  #isRecorded(): boolean {
+    const access = this.#access
+    return access === 'denied' || (typeof access === 'object' && access.isReachable())
+  }
+
+  /** Without `details`, only the ports stay. */
+  #record(details: BrokerDetails | undefined): void {
+    if (this.#ready === undefined || !this.#isRecorded()) return
+    const running = details && {
+      bootstrapServers: details.bootstrapServers,
+      clusterId: details.clusterId,
+      schemaRegistryUrl: details.schemaRegistryUrl,
+      mqttUrl: details.mqttUrl,
+      hasSocket: this.#access !== 'denied',
+    }
+    writeRecord(this.#context, this.#broker.directory, { ports: this.#ready.ports, running })
+  }
+
+  #saveAddress(servers: string): void {
+    writeFile(this.#context.fs, join(this.#broker.directory, LAST_ADDRESS), Buffer.from(servers))
+  }
+
+  #close(exitCode: number): void {
+    const { directory, inMemory, isForeground, isDeclared } = this.#broker
+    const isRecorded = this.#isRecorded()
+    this.#state = 'stopped'
+    this.#nextCheck?.cancel()
+    try {
+      this.#record(undefined)
+      // Without data on disk, commands have no reason to insist on this broker after a clean stop.
+      const isClean = !isForeground && inMemory && exitCode === 0 && isRecorded
+      if (isClean && this.#context.fs.stat(join(directory, META_PROPERTIES)) === undefined)
+        this.#saveAddress('')
+    } finally {
+      // Close first, so that a start right after `samsa stop` finds the socket gone.
+      this.#release()
+      if (this.#isNewDirectory && isRecorded && !isDeclared)
+        removeIfUnused(this.#context, directory)
+      this.#exit.resolve({ pid: process.pid, exitCode, staysAlive: this.#next !== undefined })
+    }
+  }
+}
+
+/** Removes a directory that was created only for the socket and the record. */
+function removeIfUnused({ fs }: CommandContext, directory: string): void {
+  const own = [GIT_IGNORE, BROKER_RECORD]
   try {
-    exitCode = await run({
-      ...context,
-      log: withSizeLimit(withPrivateFiles(context).fs, directory, context.log),
-      reportDetails: (reported) => {
-        details = reported
-        saveAddress(reported.bootstrapServers)
-      },
-      ready: () => {
-        if (state === 'starting') state = 'running'
-      },
-      stopSignal: async () => {
-        const reason = await Promise.race([context.stopSignal(), stopRequest])
-        state = 'stopping'
-        return reason
-      },
-    })
-    // Without data on disk, commands have no reason to insist on this broker after a clean stop.
-    const isClean = inMemory && exitCode === 0 && server.isReachable()
-    if (isClean && context.fs.stat(join(directory, META_PROPERTIES)) === undefined) saveAddress('')
-    return exitCode
-  } finally {
-    nextCheck?.cancel()
-    // Close first, so that a start right after `samsa stop` finds the socket gone.
-    server.close()
-    reportExit!({ pid, exitCode })
+    if (fs.readdir(directory).some((name) => !own.includes(name))) return
+    for (const name of own) removeFile(fs, join(directory, name))
+    fs.rmdir(directory)
+  } catch (error) {
+    if (codeOf(error) === '') throw error
   }
 }

@@ -4,11 +4,7 @@ import { type CommandDeclaration, parseArguments, wrapText } from '../shared/arg
 import type { CommandContext } from '../shared/context.ts'
 import { ControlTimeout } from '../process/control-channel.ts'
 import { withProgramName } from '../shared/hints.ts'
-import {
-  type BrokerStatus,
-  requestStatus,
-  STATUS_TIMEOUT_MS,
-} from '../shared/background-control.ts'
+import { type BrokerStatus, STATUS_TIMEOUT_MS } from '../shared/background-control.ts'
 import {
   BY_ADDRESS,
   commandFor,
@@ -17,13 +13,13 @@ import {
   selectedDirectory,
 } from './directory.ts'
 import { logPath } from '../shared/background-log.ts'
-import { clusterAdvice } from '../shared/project-broker.ts'
+import { brokerIn, clusterAdvice, statusIn } from '../shared/project-broker.ts'
 
 export const statusDeclaration = {
   name: 'status',
   summary:
-    "Show the state and addresses of the background broker started by 'samsa start " +
-    "--detach'. Exit with code 1 if no broker is running",
+    "Show the state and addresses of the project's broker. Exit with code 1 if no broker is " +
+    'running',
   operands: [],
   options: {
     ...DIRECTORY_OPTION,
@@ -40,7 +36,7 @@ export const statusDeclaration = {
   },
 } as const satisfies CommandDeclaration
 
-/** `foreground` means that a process without a control socket has locked the directory. */
+/** `foreground` means that a process without a control socket uses the directory. */
 type Status = BrokerStatus | { readonly state: 'stopped' | 'foreground' | 'unresponsive' }
 
 export async function status(context: CommandContext, words: readonly string[]): Promise<number> {
@@ -49,9 +45,10 @@ export async function status(context: CommandContext, words: readonly string[]):
   const found = await statusOf(context, directory)
   const absolute = context.machine?.absolute(directory) ?? directory
   if (options.json) {
-    const logFile = 'pid' in found ? logPath(absolute) : undefined
-    context.out(`${JSON.stringify({ ...found, dataDirectory: absolute, logFile })}\n`)
-  } else if ('pid' in found) context.out(describe(found, absolute))
+    const dataDirectory = ('pid' in found && found.dataDirectory) || absolute
+    const logFile = 'pid' in found && !found.isForeground ? logPath(absolute) : undefined
+    context.out(`${JSON.stringify({ ...found, dataDirectory, logFile })}\n`)
+  } else if ('pid' in found) context.out(describeStatus(context, found, directory))
   else context.out(withProgramName(explain(context, found.state, directory), context.program))
   if (found.state === 'stopped' && options['data-dir'] === undefined) {
     const advice = await clusterAdvice(context, 'status')
@@ -62,16 +59,24 @@ export async function status(context: CommandContext, words: readonly string[]):
 
 async function statusOf(context: CommandContext, directory: string): Promise<Status> {
   try {
-    const response = await requestStatus(directory)
-    return response ?? { state: (await isInUse(context, directory)) ? 'foreground' : 'stopped' }
+    const response = await statusIn(context, directory)
+    if (response !== undefined) return response
+    const isUsed = (await isInUse(context, directory)) || (await brokerIn(context, directory))
+    return { state: isUsed ? 'foreground' : 'stopped' }
   } catch (error) {
     if (error instanceof ControlTimeout) return { state: 'unresponsive' }
     throw error
   }
 }
 
-function describe(broker: BrokerStatus, directory: string): string {
-  const { state, pid, version, nodeId, clusterId } = broker
+export function describeStatus(
+  { machine }: CommandContext,
+  broker: BrokerStatus,
+  relative: string,
+  state: string = broker.state,
+): string {
+  const { pid, version, nodeId, clusterId, isForeground } = broker
+  const directory = machine?.absolute(relative) ?? relative
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['bootstrap', broker.bootstrapServers],
     ['listening', broker.listeners?.join(', ')],
@@ -81,12 +86,18 @@ function describe(broker: BrokerStatus, directory: string): string {
     ['control', broker.controlUrl],
     ['console', broker.consoleUrl],
     ['node', nodeId === undefined ? undefined : `${nodeId} of cluster ${clusterId}`],
-    ['data', broker.inMemory ? 'in memory, lost when the broker stops' : directory],
-    ['log', logPath(directory)],
+    [
+      'data',
+      broker.inMemory
+        ? 'in memory, lost when the broker stops'
+        : (broker.dataDirectory ?? directory),
+    ],
+    ['log', isForeground ? undefined : logPath(directory)],
     ['uptime', formatUptime(broker.uptimeMs)],
   ]
   const lines = rows.map(([name, value]) => (value ? `  ${name.padEnd(9)}  ${value}\n` : ''))
-  return `Samsa ${version} is ${state} in the background (pid ${pid}).\n${lines.join('')}`
+  const where = isForeground ? 'foreground' : 'background'
+  return `Samsa ${version} is ${state} in the ${where} (pid ${pid}).\n${lines.join('')}`
 }
 
 function formatUptime(ms: number): string {
@@ -102,12 +113,12 @@ function explain(
   directory: string,
 ): string {
   if (state === 'foreground') {
-    return `A broker is running in ${directory}, but it was not started with --detach.\n`
+    return `A broker is running in ${directory}, but it has no control socket.\n`
   }
   const logs = `Run '${commandFor(context, 'logs', directory)}'`
   if (state === 'unresponsive') {
     const problem =
-      `The background broker in ${directory} did not respond within ` +
+      `The broker in ${directory} did not respond within ` +
       `${STATUS_TIMEOUT_MS / 1000} s. It may be recovering its data, or be suspended.`
     return `${wrapText(problem).join('\n')}\n${logs} to see its log.\n`
   }

@@ -12,6 +12,7 @@ import { CONFIGURATION_OPTIONS, loadConfiguration } from '../shared/configuratio
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { brokerIn, projectBroker } from '../shared/project-broker.ts'
+import { configurationIn, projectFileFor } from '../shared/project-options.ts'
 import { seededSettings } from '../start/seeded-directory.ts'
 import { runningValues } from './running-values.ts'
 
@@ -75,18 +76,25 @@ async function valuesOf(context: CommandContext, invocation: Invocation): Promis
   const broker = isAboutStart
     ? undefined
     : await (directory === undefined ? projectBroker(context) : brokerIn(context, directory))
-  if (broker === undefined) return { about: NEXT_START, of: nextStartValues(context, invocation) }
+  if (broker === undefined)
+    return { about: NEXT_START, of: await nextStartValues(context, invocation) }
   const described = await runningValues(context, broker)
   const running = `the broker that is running in ${broker.directory}`
   if (described !== undefined)
     return { about: `These are the values of ${running}.`, of: describedValues(described) }
   return {
     about: `${NEXT_START} To ask ${running}, use 'samsa kafka configs'.`,
-    of: nextStartValues(context, invocation),
+    of: await nextStartValues(context, invocation),
   }
 }
 
-function nextStartValues(context: CommandContext, { options, operands }: Invocation): Values['of'] {
+async function nextStartValues(
+  context: CommandContext,
+  invocation: Invocation,
+): Promise<Values['of']> {
+  const { operands } = invocation
+  const file = await projectFileFor(context, invocation)
+  const options = { ...invocation.options, project: file && configurationIn(file) }
   const loaded = loadConfiguration(context, operands[0], options)
   for (const warning of loaded.warnings)
     context.error(`samsa: ${withProgramName(warning, context.program)}\n`)

@@ -6,6 +6,7 @@ import { describeConfigs, type DescribedConfigs } from '../../client/admin/confi
 import { type Client, KafkaError } from '../../client/index.ts'
 import { withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { expecting } from '../shared/default-cluster.ts'
 import type { ProjectBroker } from '../shared/project-broker.ts'
 
 /** Returns undefined if the broker cannot be asked, for example because it requires credentials. */
@@ -22,9 +23,8 @@ export async function runningValues(
   }
   try {
     if (broker.state === 'starting') return undefined
-    return await (broker.state === 'running'
-      ? withClient(context, broker.servers, ask)
-      : withClient({ ...context, expectedCluster: broker }, undefined, ask))
+    const servers = broker.state === 'running' ? broker.servers : undefined
+    return await withClient(expecting(context, broker), servers, ask)
   } catch (error) {
     if (error instanceof StartFailure) return undefined
     throw error

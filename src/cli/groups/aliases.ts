@@ -47,7 +47,7 @@ export const GROUPS_ALIASES: Aliases = {
     { typed: '--offset N', means: '--to-offset N', actions },
     {
       typed: '--to|--by-duration',
-      advice: 'Pass --to-earliest, --to-latest, --to-offset N or --to-time TIME.',
+      advice: 'Pass --to-earliest, --to-latest, --to-offset N, --to-time TIME or --shift-by N.',
     },
     { typed: '-p|--partition', advice: 'Select partitions as in --topic orders:0,1.', actions },
     { typed: '--topics', advice: 'Repeat --topic for each topic.', actions },

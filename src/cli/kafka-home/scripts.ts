@@ -7,7 +7,7 @@ import path from 'node:path'
 import { LAYOUT_VARIABLE } from '../../config/kafka-layout.ts'
 import { TOOLS } from '../kafka-tools/tools.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
-import { SERVER_LOG_VARIABLE } from '../start/server-log.ts'
+import { SERVER_LOG_VARIABLE } from '../../config/kafka-layout.ts'
 
 export function scriptFiles(context: CommandContext, root: string, layout: '3' | '4') {
   const shipped = (name: string): string => readText(context, path.join(root, 'bin', name))

@@ -26,7 +26,9 @@ import { ProgressLines } from './progress.ts'
 import { type OwnBroker, ownBroker } from '../start/own-broker.ts'
 import { portToken } from '../shared/port-token.ts'
 import { telemetryOf } from '../shared/servers/console.ts'
-import { consoleOf, clientAddressOf, logOf, type RunningBroker } from '../start/command.ts'
+import { consoleOf, clientAddressOf } from '../start/command.ts'
+import type { RunningBroker } from '../start/running-broker.ts'
+import { logOf } from '../start/plan.ts'
 
 export { mirrorDeclaration }
 

@@ -1,5 +1,5 @@
 // The channel through which a command reaches a process that runs elsewhere on this machine: the
-// launcher of a cluster, or a broker in the background. The request and the response are each one
+// launcher of a cluster, or a broker. The request and the response are each one
 // line of JSON, sent over a local socket. Requests are not authenticated, so the socket's
 // permissions decide who may send them.
 import { chmodSync, lstatSync, renameSync } from 'node:fs'
@@ -24,6 +24,9 @@ export interface ControlServer {
 /** The listening process accepted a request but did not respond in time. */
 export class ControlTimeout extends StartFailure {}
 
+/** The listening process closed the connection without a response, because it is exiting. */
+export class ControlHangUp extends StartFailure {}
+
 /** A JSON value, or an error message with an exit code. */
 type ControlResponse =
   | { readonly reply: unknown }
@@ -35,6 +38,7 @@ const MAX_BYTES = 64 * 1024
 const IDLE_TIMEOUT_MS = 30_000
 const NAMED_PIPE_PREFIX = '\\\\.\\pipe\\'
 const NOT_LISTENING = new Set(['ENOENT', 'ECONNREFUSED', 'ENOTDIR', 'ENOTSOCK'])
+const HUNG_UP = new Set(['ECONNRESET', 'EPIPE'])
 const SANDBOX_ADVICE =
   `${sandboxAdvice('Unix sockets')} To start a broker inside it, use 'samsa run', or ` +
   "'samsa start' in the foreground."
@@ -148,6 +152,8 @@ export function sendRequest(
 ): Promise<unknown> {
   return new Promise((resolve, reject) => {
     let text = ''
+    const hangUp = (): void =>
+      reject(new ControlHangUp(`The ${owner} exited before it responded to this command.`))
     const socket = connect(address)
     socket.setEncoding('utf8')
     socket.setTimeout(timeoutMs, () => {
@@ -160,15 +166,14 @@ export function sendRequest(
     })
     socket.on('error', (error) => {
       if (NOT_LISTENING.has(codeOf(error))) return resolve(undefined)
+      if (HUNG_UP.has(codeOf(error))) return hangUp()
       const message = isDenied(address, error)
         ? `Cannot open a Unix socket (EPERM), which the ${owner} needs. ${SANDBOX_ADVICE}`
         : `Cannot connect to the ${owner}: ${error.message}.`
       reject(new StartFailure(message, EXIT_FAILURE, error))
     })
     socket.on('end', () => {
-      if (!text.endsWith('\n')) {
-        return reject(new StartFailure(`The ${owner} exited before it responded to this command.`))
-      }
+      if (!text.endsWith('\n')) return hangUp()
       const response = JSON.parse(text) as ControlResponse
       if ('reply' in response) resolve(response.reply)
       else reject(new StartFailure(response.failure, response.exitCode))

@@ -1,5 +1,5 @@
-// The access to the local machine that TLS and SASL setup needs: its host names, and files that
-// only their owner can read.
+// The access to the local machine that commands need: its host names, the working directory, and
+// files that only their owner can read.
 import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, networkInterfaces, tmpdir } from 'node:os'
 import path from 'node:path'
@@ -9,6 +9,8 @@ export interface Machine {
   names(): readonly string[]
   /** Resolves a path against the working directory. */
   absolute(path: string): string
+  /** Changes the working directory of this process. */
+  changeDirectory(path: string): void
   /** Writes a file that only its owner can read. */
   writePrivateFile(path: string, text: string): void
   /** Appends to a file. If the file is new, only its owner can read it. */
@@ -28,6 +30,7 @@ export function thisMachine(): Machine {
       return [...new Set(['localhost', hostname(), ...addresses.sort()])]
     },
     absolute: (name) => path.resolve(name),
+    changeDirectory: (name) => process.chdir(name),
     writePrivateFile(name, text) {
       const temporary = `${name}.tmp`
       writeFileSync(temporary, text, { mode: 0o600 })

@@ -31,7 +31,7 @@ export const readyDeclaration = {
       ...CONNECTION_OPTIONS['bootstrap-server'],
       doc:
         'Check the broker at this address (default: the address configured by the properties ' +
-        "file and the environment, or the project's background broker)",
+        "file and the environment, or the project's broker)",
     },
     'command-config': CONNECTION_OPTIONS['command-config'],
     port: {

@@ -15,6 +15,7 @@ import { version } from '../shared/version.ts'
 import { CHAOS_OPTIONS, chaosPlan } from './chaos/chaos-options.ts'
 import { withoutPasswords } from './chaos/repeat-command.ts'
 import { conclude, type RunOutcome } from './conclusion.ts'
+import { withProjectFlags } from './project-flags.ts'
 import { needsMqtt, needsRegistry, parseProjectVariable } from './project-variables.ts'
 import { type RunReport, writeReport } from './report-file.ts'
 import { type Progress, type Run, runRounds } from './rounds.ts'
@@ -25,7 +26,7 @@ export const runDeclaration = {
   name: 'run',
   summary:
     'Run a command, such as your tests, with a temporary in-memory broker. The command finds ' +
-    'the broker in KAFKA_BOOTSTRAP_SERVERS. Add --chaos-basic to look for double processing ' +
+    'the broker in KAFKA_BOOTSTRAP_SERVERS. It has the settings and the seed of samsa.yaml. Add --chaos-basic to look for double processing ' +
     'and lost data',
   operands: ['--', 'COMMAND...'],
   options: {
@@ -158,11 +159,12 @@ async function parseRun(context: CommandContext, words: readonly string[]): Prom
   }
   const { options } = parseArguments({ ...runDeclaration, operands: [] }, flags)
   const variables = options.env.map(parseProjectVariable)
-  const kafkaOptions = testBrokerOptions(context, {
+  const brokerFlags = await withProjectFlags(context, {
     ...options,
     'schema-registry': options['schema-registry'] || variables.some(needsRegistry),
     mqtt: options.mqtt || variables.some(needsMqtt),
   })
+  const kafkaOptions = testBrokerOptions(context, brokerFlags)
   const areFindingsOff = /^\s*false\s*$/i.test(kafkaOptions.config?.['samsa.findings.enable'] ?? '')
   if (options['fail-on-findings'] && areFindingsOff) {
     throw usageFailure(

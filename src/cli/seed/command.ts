@@ -2,6 +2,7 @@
 // --reload, after the whole folder has been validated and the user has agreed.
 import { type Logger, silentLogger } from '../../../base/logger.ts'
 import { printableLines } from '../../../base/printable.ts'
+import { isSamePath } from '../../../storage/fs/path.ts'
 import { applySeed } from '../../addons/seed/apply.ts'
 import { brokerConfigOf } from '../../addons/seed/broker-config.ts'
 import { loadSeed } from '../../addons/seed/load.ts'
@@ -9,7 +10,7 @@ import { checkReload, recreateTopics, waitForTopics } from '../../addons/seed/re
 import { changeLines } from '../../addons/seed/report.ts'
 import type { Seed } from '../../addons/seed/seed.ts'
 import type { Client } from '../../client/index.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
@@ -18,8 +19,11 @@ import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
 import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { withProgramName } from '../shared/hints.ts'
-import { Lines } from '../shared/lines.ts'
-import { isSchemaError } from '../../addons/registry/serde/schema-errors.ts'
+import { confirm } from '../shared/confirm.ts'
+import { brokerIn } from '../shared/project-broker.ts'
+import { readProjectFile } from '../shared/project-file.ts'
+import { declaredFolder, projectDirectory } from '../shared/project-folder.ts'
+import { registryHandler } from '../shared/registry-handler.ts'
 import { table } from '../shared/table.ts'
 import { checkRetention, type ExistingTopic, existingTopics } from './plan.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
@@ -28,8 +32,9 @@ export const seedDeclaration = {
   name: 'seed',
   summary:
     'Apply a seed folder to a running cluster: add what is missing, and report each change. ' +
-    'Topics that have had records stay as they are, unless --reload is given',
-  operands: ['DIR'],
+    'Topics that have had records stay as they are, unless --reload is given. DIR defaults to ' +
+    'the seed in samsa.yaml',
+  operands: ['[DIR]'],
   options: {
     ...CONNECTION_OPTIONS,
     'dry-run': {
@@ -48,7 +53,11 @@ export const seedDeclaration = {
     },
     json: { type: 'boolean', doc: 'Print the result as a JSON object' },
   },
-  examples: ['samsa seed seed', 'samsa seed seed --reload --schema-registry localhost:8081'],
+  examples: [
+    'samsa seed --dry-run',
+    'samsa seed seed',
+    'samsa seed seed --reload --schema-registry localhost:8081',
+  ],
 } as const satisfies CommandDeclaration
 
 type Options = Arguments<typeof seedDeclaration>['options']
@@ -58,9 +67,32 @@ export async function runSeed(context: CommandContext, words: readonly string[])
   if (options['dry-run'] && options.reload)
     throw usageFailure('--dry-run and --reload cannot be used together.')
   const connected = withCommandConfig(context, options['command-config'])
-  const use = (client: Client) => seedWith(context, client, operands[0]!, options)
+  const directory = operands[0] ?? (await projectSeed(context))
+  const use = (client: Client) => seedWith(context, client, directory, options)
   const settings = { clientId: 'samsa-seed' }
   return withClient(connected, options['bootstrap-server'], use, settings)
+}
+
+/** Rejects with StartFailure. */
+async function projectSeed(context: CommandContext): Promise<string> {
+  const folder = declaredFolder(context)
+  const seed = folder && (await readProjectFile(context, folder)).options.seed
+  if (seed) return seed
+  throw usageFailure(
+    "Missing argument DIR. Pass a seed folder, or name one in the project's samsa.yaml.",
+  )
+}
+
+/** Returns `samsa reset` if that command would load this seed into this broker. */
+async function resetCommandFor(context: CommandContext, directory: string, options: Options) {
+  const absolute = (path: string): string => context.machine?.absolute(path) ?? path
+  // A mistake in samsa.yaml does not keep the user from loading another folder.
+  const declared = await projectSeed(context).catch(() => undefined)
+  if (declared === undefined || !isSamePath(absolute(declared), absolute(directory)))
+    return undefined
+  const broker = await brokerIn(context, projectDirectory(context)).catch(() => undefined)
+  const isOwn = broker?.state === 'running' && broker.servers === options['bootstrap-server']
+  return isOwn ? 'samsa reset' : undefined
 }
 
 async function seedWith(
@@ -91,13 +123,15 @@ async function seedWith(
   if (deleted.length > 0) {
     await checkReload(client, seed.topics)
     print(await deletionText(client, deleted))
-    if (!options.yes) await confirm(context)
+    if (!options.yes) await confirm(context, '--reload')
     void context.stopSignal().then((signal) => {
       log.warn('The reload was interrupted. Run the same command again to complete it.')
       return exitForSignal(context, signal)
     })
   }
   const deletedIds = new Set(deleted.flatMap(({ topicId }) => topicId ?? []))
+  const replaced = deleted.map(({ topic }) => topic)
+  const deletedTopics = replaced.map(({ name }) => name)
   const names = seed.topics.map(({ name }) => name)
   const applied = await applySeed(client, seed, {
     log,
@@ -105,25 +139,17 @@ async function seedWith(
     nowMs: clock.now(),
     registry,
     registryUrl,
+    resetCommand: await resetCommandFor(context, directory, options),
     isDryRun: options['dry-run'],
     isDurable: true,
     keepsRecords: true,
     beforeTopics: async () => {
-      await recreateTopics(
-        client,
-        deleted.map(({ topic }) => topic),
-        { log },
-      )
-      await waitForTopics(
-        client,
-        deleted.map(({ topic }) => topic.name),
-        deletedIds,
-      )
+      await recreateTopics(client, replaced, { log })
+      await waitForTopics(client, deletedTopics, deletedIds)
     },
     syncMetadata: () => waitForTopics(client, names, deletedIds),
   })
   const result = { ...applied, createdTopics: applied.createdTopics + deleted.length }
-  const deletedTopics = deleted.map(({ topic }) => topic.name)
   const lines = changeLines(result)
   const report = lines.length === 0 ? 'The seed adds nothing.' : lines.join('\n')
   context.out(`${options.json ? JSON.stringify({ ...result, deletedTopics }) : report}\n`)
@@ -153,21 +179,7 @@ async function registryFor(
         `To run one, use '${printedCommand(target, 'schema-registry')}'.`,
     )
   }
-  const { RegistryClient } = await import('../../addons/registry/bundled-formats.ts')
-  try {
-    const client = new RegistryClient({
-      url,
-      network: await context.network(),
-      clock: context.clock,
-    })
-    await client.subjects()
-    return async ({ method, target, body }) => {
-      const given = body.length === 0 ? undefined : (JSON.parse(body.toString()) as object)
-      return { body: JSON.stringify(await client.request(method, target, given)) }
-    }
-  } catch (error) {
-    throw isSchemaError(error) ? new StartFailure(error.message, EXIT_FAILURE, error) : error
-  }
+  return registryHandler(context, url)
 }
 
 async function deletionText(client: Client, topics: readonly ExistingTopic[]): Promise<string> {
@@ -183,20 +195,4 @@ async function deletionText(client: Client, topics: readonly ExistingTopic[]): P
     'Reloading deletes these topics, with their records and group offsets:',
     ...table([['TOPIC', 'PARTITIONS', 'RECORDS'], ...rows]).map((line) => `  ${line}`),
   ].join('\n')
-}
-
-/** Rejects with StartFailure unless the user agrees. */
-async function confirm(context: CommandContext): Promise<void> {
-  if (context.isInteractive !== true) {
-    throw usageFailure('Nothing was changed. Without a terminal, --reload requires --yes.')
-  }
-  context.error('Delete them? [y/N] ')
-  const lines = new Lines()
-  for await (const chunk of context.input()) {
-    const [response] = lines.take(chunk)
-    if (response === undefined) continue
-    if (/^\s*y(es)?\s*$/i.test(Buffer.from(response).toString())) return
-    break
-  }
-  throw new StartFailure('Nothing was changed.')
 }

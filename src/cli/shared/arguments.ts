@@ -20,6 +20,8 @@ export interface OptionDeclaration {
   readonly actions?: readonly string[]
   /** Starts a section of the help, which has this option and those after it. */
   readonly heading?: string
+  /** Keeps an option of `samsa start` out of samsa.yaml. The text says what to do instead. */
+  readonly notInFile?: string
 }
 
 export interface CommandDeclaration {
@@ -31,6 +33,8 @@ export interface CommandDeclaration {
   /** The subcommands, which are passed as the first operand, and their descriptions. */
   readonly actions?: Readonly<Record<string, string>>
   readonly options: Readonly<Record<string, OptionDeclaration>>
+  /** The actions that delete records or offsets. They name a broker that nobody has chosen. */
+  readonly deletes?: readonly string[]
   /** Example command lines for the help. */
   readonly examples?: readonly string[]
   /** Other tools' spellings, which the help does not show. */
@@ -43,7 +47,7 @@ type OptionValue<O extends OptionDeclaration> = O extends { multiple: true }
     ? boolean
     : string | undefined
 
-export interface Arguments<D extends CommandDeclaration> {
+export interface Arguments<D extends Pick<CommandDeclaration, 'options'>> {
   readonly options: { readonly [Name in keyof D['options']]: OptionValue<D['options'][Name]> }
   readonly operands: readonly string[]
 }

@@ -1,14 +1,33 @@
-// The requests that `samsa status` and `samsa stop` send to a background broker. They reach the
-// broker only through its control socket and never signal a process ID, which could be stale. After
-// an upgrade, the new `samsa stop` may have to stop a broker of the previous release.
+// The requests that commands send to the broker of `samsa start`. They reach the broker only
+// through its control socket and never signal a process ID, which could be stale. After an upgrade,
+// the new `samsa stop` may have to stop a broker of the previous release.
 import { CONTROL_SOCKET } from '../../../storage/directory/background-files.ts'
 import type { BrokerDetails } from './context.ts'
 import { localSocket } from '../../platform/local-socket.ts'
 import { type ControlChannel, sendRequest } from '../process/control-channel.ts'
 
-export interface BrokerRequest {
-  readonly name: 'status' | 'stop'
+export type BrokerRequest =
+  | { readonly name: 'status' | 'launch' | 'seed' }
+  /** Asks a broker in the foreground to leave the control socket to another broker. */
+  | { readonly name: 'release' }
+  | { readonly name: 'stop'; readonly next?: NextStart | undefined }
+
+/** Makes a broker in the foreground start again in its own process, after it has stopped. */
+export type NextStart = 'restart' | 'reset'
+
+/** The reply to `launch`, which says how the broker was started. */
+export interface Launch {
+  /** The arguments of `samsa start`. */
+  readonly words: readonly string[]
+  readonly workingDirectory: string
+  /** A hash of each option and configuration key that is set, by name. */
+  readonly settings: Readonly<Record<string, string>>
+  /** All ports on which the broker listens. */
+  readonly ports: readonly number[]
 }
+
+/** The reply to `seed`, which applies the broker's seed folder again. */
+export type SeedLog = readonly { readonly level: 'info' | 'warn'; readonly message: string }[]
 
 /** The reply to `status`. The details are present once the broker has been ready. */
 export interface BrokerStatus extends Partial<BrokerDetails> {
@@ -17,12 +36,17 @@ export interface BrokerStatus extends Partial<BrokerDetails> {
   readonly version: string
   readonly uptimeMs: number
   readonly inMemory: boolean
+  readonly isForeground?: boolean
+  /** An absolute path. It differs from the socket's directory if samsa.yaml has `data-dir`. */
+  readonly dataDirectory?: string
 }
 
 /** The reply to `stop`, which is sent after the broker has released its ports and its files. */
 export interface StopResult {
   readonly pid: number
   readonly exitCode: number
+  /** The process is in the foreground, and starts the broker again. */
+  readonly staysAlive?: boolean
 }
 
 /** The fields of the reply of `samsa cluster start` to `status` that other commands need. */
@@ -38,7 +62,7 @@ export const STOP_TIMEOUT_MS = 60_000
 /** Throws StartFailure if the path is too long for a socket. */
 export function brokerChannel(directory: string): ControlChannel {
   const { address } = localSocket(process.platform, directory, CONTROL_SOCKET)
-  return { address, owner: 'background broker' }
+  return { address, owner: 'broker' }
 }
 
 /** Like `brokerChannel`, for the launcher of a cluster. */
@@ -57,16 +81,31 @@ export async function requestClusterStatus(directory: string): Promise<ClusterSt
   return response as ClusterStatus | undefined
 }
 
-/** Returns undefined if no background broker is running. Rejects like `sendRequest`. */
-export async function requestStatus(directory: string): Promise<BrokerStatus | undefined> {
-  const request: BrokerRequest = { name: 'status' }
-  const response = await sendRequest(brokerChannel(directory), request, STATUS_TIMEOUT_MS)
-  return response as BrokerStatus | undefined
+/** This and the following requests return undefined if no broker listens. See `sendRequest`. */
+export function requestStatus(
+  directory: string,
+  timeoutMs = STATUS_TIMEOUT_MS,
+): Promise<BrokerStatus | undefined> {
+  return ask(directory, { name: 'status' }, timeoutMs)
 }
 
-/** Returns undefined if no background broker is running. Rejects like `sendRequest`. */
-export async function requestStop(directory: string): Promise<StopResult | undefined> {
-  const request: BrokerRequest = { name: 'stop' }
-  const response = await sendRequest(brokerChannel(directory), request, STOP_TIMEOUT_MS)
-  return response as StopResult | undefined
+export function requestLaunch(directory: string): Promise<Launch | undefined> {
+  return ask(directory, { name: 'launch' }, STATUS_TIMEOUT_MS)
+}
+
+/** There is no timeout, because seeding takes as long as the data requires. */
+export function requestSeed(directory: string): Promise<SeedLog | undefined> {
+  return ask(directory, { name: 'seed' }, 0)
+}
+
+export function requestRelease(directory: string): Promise<unknown> {
+  return ask(directory, { name: 'release' }, STATUS_TIMEOUT_MS)
+}
+
+export function requestStop(directory: string, next?: NextStart): Promise<StopResult | undefined> {
+  return ask(directory, { name: 'stop', next }, STOP_TIMEOUT_MS)
+}
+
+async function ask<Reply>(directory: string, request: BrokerRequest, timeoutMs: number) {
+  return (await sendRequest(brokerChannel(directory), request, timeoutMs)) as Reply | undefined
 }

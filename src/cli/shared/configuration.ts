@@ -44,6 +44,7 @@ export interface ConfigurationOptions {
   readonly skipsClientVariables?: boolean
   readonly scopes?: ConfigInput['scopes']
   readonly defaultListeners?: string | undefined
+  readonly project?: ConfigInput['project']
 }
 
 /** Loads the broker configuration. Throws StartFailure with exit code 2 if it is invalid. */
@@ -68,6 +69,7 @@ export function loadConfiguration(
     overrides: options.override ?? [],
     set,
     scopes: options.scopes,
+    project: options.project,
     defaultListeners: options.defaultListeners,
     skipsClientVariables: options.skipsClientVariables,
     strict: options['strict-config'],

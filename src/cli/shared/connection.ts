@@ -3,7 +3,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { CLOSED_BY_SERVER } from '../../client/errors.ts'
 import { Client, ClientError, KafkaError } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
-import { DEFAULT_ADDRESS, printedCommand } from '../../client/printed-command.ts'
+import { formatAddress, printedCommand } from '../../client/printed-command.ts'
 import type { Address } from '../../net/network.ts'
 import { PeerError } from '../../net/peer.ts'
 import { TlsClosed } from '../../net/session.ts'
@@ -20,7 +20,7 @@ export const CONNECTION_OPTIONS = {
     value: 'HOST:PORT',
     doc:
       'Connect to this broker. Separate several addresses with commas (default: the broker of ' +
-      "'samsa run', the project's background broker or cluster, or localhost:9092)",
+      "'samsa run', the project's broker or cluster, or else localhost:9092 unless the project has samsa.yaml)",
   },
   'command-config': {
     type: 'string',
@@ -80,7 +80,7 @@ async function checkExpectedCluster({ expectedCluster }: CommandContext, client:
   const found = (await client.identify(IDENTIFY_TIMEOUT_MS.all))?.clusterId
   if (found === undefined || found === expectedCluster.clusterId) return
   throw new StartFailure(
-    `The broker at ${DEFAULT_ADDRESS} is not the one that is running in ` +
+    `The broker at ${client.target.bootstrap.map(formatAddress).join(',')} is not the one that is running in ` +
       `${expectedCluster.directory}. Pass the address of the broker that you mean with ` +
       '--bootstrap-server.',
   )
@@ -113,8 +113,8 @@ function isPort(number: number): boolean {
 }
 
 /**
- * Converts a client error into a StartFailure, and returns other errors unchanged. `adviceIfDown` is
- * the advice to give if nothing is listening.
+ * Converts a client error into a StartFailure, and returns other errors unchanged. `adviceIfDown`
+ * is the advice to give if nothing is listening.
  */
 export function toStartFailure(
   error: unknown,

@@ -12,6 +12,7 @@ import { textOf } from '../../../base/file-text.ts'
 import type { Query } from '../../telemetry/report.ts'
 import type { ServiceLookup } from '../../telemetry/services.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import type { serveRequests } from '../process/control-channel.ts'
 import type { Machine } from '../process/machine.ts'
 import type { Programs } from '../../platform/programs.ts'
 import type { LauncherMessage } from '../process/process-life.ts'
@@ -34,7 +35,7 @@ export interface CommandContext {
   readonly clientProperties?: ReadonlyMap<string, string>
   /** The path of that file. */
   readonly commandConfig?: string | undefined
-  /** The project's broker runs in the foreground, and the default address must lead to it. */
+  /** The project's broker has no control socket, so its address may lead to another cluster. */
   readonly expectedCluster?: { readonly clusterId: string; readonly directory: string }
   readonly clock: Clock
   readonly random: Random
@@ -73,7 +74,9 @@ export interface CommandContext {
   readonly limitLog?: (options?: { readonly hasResults?: boolean }) => void
   /** Shows a cluster node's warning or event in the terminal of `samsa cluster start`. */
   readonly tellLauncher?: (message: LauncherMessage) => void
-  /** Receives the details for `samsa status`. Only a background broker has this function. */
+  /** Opens a broker's control socket. Without this function, other commands cannot find it. */
+  readonly serveRequests?: typeof serveRequests
+  /** Receives the details of the broker of `samsa start` when it is ready. */
   readonly reportDetails?: (details: BrokerDetails) => void
   /** Returns the current size of the terminal. */
   readonly screen?: () => { readonly rows: number; readonly columns: number }
@@ -116,6 +119,7 @@ export interface BrokerDetails {
   readonly nodeId: number
   readonly clusterId: string
   readonly mqttAddress: string | undefined
+  readonly mqttUrl: string | undefined
   readonly schemaRegistryUrl: string | undefined
   readonly restProxyUrl: string | undefined
   readonly controlUrl: string | undefined

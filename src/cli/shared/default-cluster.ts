@@ -1,14 +1,15 @@
 // Chooses the cluster for a command without --bootstrap-server: the broker of the `samsa run` that
-// started the command, or else the project's broker, or else localhost:9092. Only `samsa run` sets
-// the SAMSA_RUN_* variables. KAFKA_BOOTSTRAP_SERVERS and SCHEMA_REGISTRY_URL are not used, because
-// they may name production servers.
+// started the command, or else the project's broker, or else, without samsa.yaml, localhost:9092.
+// Only `samsa run` sets the SAMSA_RUN_* variables. KAFKA_BOOTSTRAP_SERVERS and SCHEMA_REGISTRY_URL
+// are not used, because they may name production servers.
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { DEFAULT_ADDRESS } from '../../client/printed-command.ts'
 import type { Environment } from '../../config/environment.ts'
 import { type CommandDeclaration, parseArguments, splitList } from './arguments.ts'
 import { withCommandConfig } from './command-config.ts'
 import type { CommandContext } from './context.ts'
-import { lastAddresses, projectBroker } from './project-broker.ts'
+import { lastAddresses, type ProjectBroker, projectBroker } from './project-broker.ts'
+import { declaredFolder } from './project-folder.ts'
 
 export const RUN_SERVERS = 'SAMSA_RUN_BOOTSTRAP_SERVERS'
 export const RUN_COMMAND_CONFIG = 'SAMSA_RUN_COMMAND_CONFIG'
@@ -54,6 +55,10 @@ export async function withDefaultCluster(
   if (SELECTS_CLUSTER[declaration.name]?.({ options, operands, environment }))
     return [context, words]
   const chosen = await defaultCluster(context, options)
+  const isGuess =
+    chosen.options['bootstrap-server'] === undefined && !chosen.context.expectedCluster
+  if (isGuess && declaration.deletes?.includes(operands[0]!))
+    context.error(`Using the broker at the default address, ${DEFAULT_ADDRESS}.\n`)
   const added = Object.entries(chosen.options).flatMap(([name, value]) =>
     value === undefined || options[name] !== undefined ? [] : `--${name}=${value}`,
   )
@@ -90,17 +95,39 @@ export async function defaultCluster(
     return using(ofRun, file ?? (fileOfRun || undefined))
   }
   if (isInFile(DEFAULT_ADDRESS)) return using(undefined)
+  const broker = await readyProjectBroker(context)
+  if (broker === undefined) rejectStoppedBroker(context)
+  const address = broker?.state === 'running' ? broker.servers : undefined
+  checkFile(address ?? DEFAULT_ADDRESS)
+  return { ...using(address), context: expecting(context, broker) }
+}
+
+/**
+ * Returns the project's broker. Rejects with StartFailure if it is starting, or if the project has
+ * samsa.yaml and no broker is running.
+ */
+export async function readyProjectBroker(context: CommandContext) {
   const broker = await projectBroker(context)
   if (broker?.state === 'starting') {
     throw new StartFailure(
       `The broker in ${broker.directory} is still starting. Try again when 'samsa status' shows it as running.`,
     )
   }
-  if (broker === undefined) rejectStoppedBroker(context)
-  checkFile(broker?.state === 'running' ? broker.servers : DEFAULT_ADDRESS)
-  if (broker?.state === 'foreground')
-    return { ...using(undefined), context: { ...context, expectedCluster: broker } }
-  return using(broker?.servers)
+  if (broker !== undefined || declaredFolder(context) === undefined) return broker
+  throw new StartFailure("This project's broker is not running. Run 'samsa start --detach' first.")
+}
+
+/** Makes a client check that it has reached this broker, if the broker has not said so itself. */
+export function expecting(
+  context: CommandContext,
+  broker: ProjectBroker | undefined,
+): CommandContext {
+  if (broker === undefined || !('clusterId' in broker) || broker.clusterId === undefined)
+    return context
+  return {
+    ...context,
+    expectedCluster: { clusterId: broker.clusterId, directory: broker.directory },
+  }
 }
 
 /** If the project's broker had another address, the default one may lead to another project. */
@@ -120,8 +147,8 @@ function rejectStoppedBroker(context: CommandContext): void {
 
 /**
  * Returns the URL of the schema registry that the chosen broker serves itself. It is known for the
- * broker of `samsa run`, and for the project's background broker or cluster unless the connection
- * uses TLS or SASL. Pass the options that the command has parsed.
+ * broker of `samsa run`, and for the project's broker or cluster unless the connection uses
+ * TLS or SASL. Pass the options that the command has parsed.
  */
 export async function ownRegistryUrl(
   context: CommandContext,

@@ -10,7 +10,8 @@ export async function defaultRegistryUrl(context: CommandContext): Promise<strin
     if (!(error instanceof StartFailure)) throw error
     // The error's own advice names --bootstrap-server.
     const problem = "The project's broker is not ready, so its schema registry is unavailable."
-    throw new StartFailure(`${problem} See 'samsa status'. ${other}`, EXIT_FAILURE, error)
+    const advice = "See 'samsa status', or run 'samsa start --detach'."
+    throw new StartFailure(`${problem} ${advice} ${other}`, EXIT_FAILURE, error)
   })
   const url = await ownRegistryUrl(chosen.context, chosen.options)
   if (url !== undefined) return url

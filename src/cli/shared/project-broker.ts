@@ -1,52 +1,63 @@
-// Finds the broker of the project that the user is working in. The project's folder is the nearest
-// one, from the working directory upwards, that has samsa-data, samsa-cluster or .git.
+// Finds the broker or cluster of the project that the user is working in.
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { CONTROL_SOCKET, LAST_ADDRESS } from '../../../storage/directory/background-files.ts'
-import { META_PROPERTIES, readMetaProperties } from '../../../storage/directory/identity.ts'
+import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
-import { isSamePath, join, parentOf } from '../../../storage/fs/path.ts'
+import { join } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
-import { logDirectoryIn } from '../../config/load.ts'
-import { CLUSTER_SOCKET, requestClusterStatus, requestStatus } from './background-control.ts'
-import { logPath } from './background-log.ts'
+import {
+  type BrokerStatus,
+  CLUSTER_SOCKET,
+  requestClusterStatus,
+  requestStatus,
+} from './background-control.ts'
+import { isAnswering, readRecord, type RecordedBroker } from './broker-record.ts'
 import type { CommandContext } from './context.ts'
+import {
+  CLUSTER_DIRECTORY,
+  CLUSTER_PLAN,
+  declaredFolder,
+  exists,
+  nearestFolder,
+  projectDirectory,
+} from './project-folder.ts'
 
-const DATA_DIRECTORY = 'samsa-data'
-const CLUSTER_DIRECTORY = 'samsa-cluster'
-const CLUSTER_PLAN = 'cluster.json'
-/** A start that has failed leaves none of these, so it does not hide the project above it. */
-const PROJECT_MARKERS = [
-  ...[META_PROPERTIES, CONTROL_SOCKET, LAST_ADDRESS].map((name) => join(DATA_DIRECTORY, name)),
-  join(CLUSTER_DIRECTORY, CLUSTER_PLAN),
-  '.git',
-]
-
-export type ProjectBroker = { readonly directory: string } & (
-  | { readonly state: 'running'; readonly servers: string; readonly registryUrl?: string }
+export type ProjectBroker = { readonly directory: string; readonly isDetached?: boolean } & (
+  | {
+      readonly state: 'running'
+      readonly servers: string
+      readonly registryUrl?: string | undefined
+      readonly mqttUrl?: string | undefined
+      /** Set if the addresses come from a file. A command must then check the cluster's ID. */
+      readonly clusterId?: string
+    }
   | { readonly state: 'starting' }
-  /** A broker in the foreground only locks its directory, so its address is unknown. */
-  | { readonly state: 'foreground'; readonly clusterId: string }
+  /** A process such as a mirror only locks its directory, so its address is unknown. */
+  | { readonly state: 'locked'; readonly clusterId: string }
 )
-
-/** Returns the data directory that the environment sets, or else that of the project. */
-export function projectDirectory(context: CommandContext): string {
-  const configured = logDirectoryIn(context.environment)
-  if (!isSamePath(configured, join('.', DATA_DIRECTORY))) return configured
-  const directory = join(projectFolder(context), DATA_DIRECTORY)
-  return exists(context, directory) ? directory : configured
-}
 
 /**
  * Returns the project's broker or cluster, or undefined if none is running. Rejects with
  * StartFailure if one is running and does not respond.
  */
 export async function projectBroker(context: CommandContext): Promise<ProjectBroker | undefined> {
-  const inDataDirectory = await brokerIn(context, projectDirectory(context))
-  if (inDataDirectory !== undefined && inDataDirectory.state !== 'foreground')
-    return inDataDirectory
-  return (
-    (await cluster(context, join(projectFolder(context), CLUSTER_DIRECTORY))) ?? inDataDirectory
-  )
+  const own = await brokerIn(context, projectDirectory(context))
+  const folder = nearestFolder(context)
+  const isInSameFolder = (declaredFolder(context) ?? folder) === folder
+  if (own?.isDetached && isInSameFolder) return own
+  return (await cluster(context, join(folder, CLUSTER_DIRECTORY))) ?? own
+}
+
+/**
+ * Like `requestStatus`, but opens no socket if no broker has left one, which a sandbox may deny.
+ */
+export async function statusIn(
+  context: CommandContext,
+  directory: string,
+  timeoutMs?: number,
+): Promise<BrokerStatus | undefined> {
+  const isPossible = mayListen(context, join(directory, CONTROL_SOCKET), directory)
+  return isPossible ? requestStatus(directory, timeoutMs) : undefined
 }
 
 export interface StoppedBroker {
@@ -57,7 +68,7 @@ export interface StoppedBroker {
 /** Returns where the project's background broker and cluster have last listened. */
 export function lastAddresses(context: CommandContext): StoppedBroker[] {
   const data = projectDirectory(context)
-  const nodes = join(projectFolder(context), CLUSTER_DIRECTORY)
+  const nodes = join(nearestFolder(context), CLUSTER_DIRECTORY)
   const servers = textOf(context, join(data, LAST_ADDRESS))
   const [, port] = /"port":\s*(\d+)/.exec(textOf(context, join(nodes, CLUSTER_PLAN))) ?? []
   return [
@@ -72,9 +83,9 @@ export async function brokerIn(
   directory: string,
 ): Promise<ProjectBroker | undefined> {
   return (
-    (await backgroundBroker(context, directory)) ??
+    (await startedBroker(context, directory)) ??
     (await cluster(context, directory)) ??
-    (await foregroundBroker(context, directory))
+    (await lockingBroker(context, directory))
   )
 }
 
@@ -83,35 +94,44 @@ export async function clusterAdvice(
   context: CommandContext,
   action: string,
 ): Promise<string | undefined> {
-  const folder = projectFolder(context)
+  const folder = nearestFolder(context)
   const directory = join(folder, CLUSTER_DIRECTORY)
   if ((await cluster(context, directory)) === undefined) return undefined
   const option = folder === '.' ? '' : ` --data-dir ${directory}`
   return `A cluster is running in ${directory}. Use 'samsa cluster ${action}${option}'.`
 }
 
-/** The path is relative, because the path of a control socket has a length limit. */
-function projectFolder(context: CommandContext): string {
-  let folder = '.'
-  let absolute = context.machine?.absolute(folder)
-  while (!PROJECT_MARKERS.some((name) => exists(context, join(folder, name)))) {
-    if (absolute === undefined || parentOf(absolute) === absolute) return '.'
-    absolute = parentOf(absolute)
-    folder = folder === '.' ? '..' : join(folder, '..')
-  }
-  return folder
-}
-
-async function backgroundBroker(
+/** Returns the broker of `samsa start`. */
+async function startedBroker(
   context: CommandContext,
   directory: string,
 ): Promise<ProjectBroker | undefined> {
-  if (!mayListen(context, join(directory, CONTROL_SOCKET), logPath(directory))) return undefined
-  const status = await requestStatus(directory).catch((error) => rejectSilent(directory, error))
-  if (status === undefined) return undefined
-  const { bootstrapServers: servers, schemaRegistryUrl: registryUrl } = status
-  if (servers === undefined) return { directory, state: 'starting' }
-  return { directory, state: 'running', servers, ...(registryUrl && { registryUrl }) }
+  let status: BrokerStatus | undefined
+  try {
+    status = await statusIn(context, directory)
+  } catch (error) {
+    // A sandbox may deny Unix sockets, or the socket may belong to another user.
+    const isDenied = error instanceof StartFailure && /^E(PERM|ACCES)$/.test(codeOf(error.cause))
+    const { running } = readRecord(context, directory)
+    return isDenied && running ? recordedBroker(directory, running) : rejectSilent(directory, error)
+  }
+  if (status === undefined) {
+    const { running } = readRecord(context, directory)
+    return running?.hasSocket === false ? recordedBroker(directory, running) : undefined
+  }
+  const { bootstrapServers: servers, schemaRegistryUrl: registryUrl, mqttUrl } = status
+  const found = { directory, isDetached: !status.isForeground }
+  if (servers === undefined) return { ...found, state: 'starting' }
+  return { ...found, state: 'running', servers, registryUrl, mqttUrl }
+}
+
+async function recordedBroker(
+  directory: string,
+  recorded: RecordedBroker,
+): Promise<ProjectBroker | undefined> {
+  if (!(await isAnswering(recorded))) return undefined
+  const { bootstrapServers: servers, schemaRegistryUrl: registryUrl, mqttUrl, clusterId } = recorded
+  return { directory, state: 'running', servers, registryUrl, mqttUrl, clusterId }
 }
 
 async function cluster(
@@ -128,10 +148,10 @@ async function cluster(
   // A paused node accepts connections, and never responds.
   const running = nodes.filter(({ state }) => state === 'running')
   const servers = (running.length > 0 ? running : nodes).map(({ address }) => address).join(',')
-  return { directory, state: 'running', servers, ...(registryUrl && { registryUrl }) }
+  return { directory, isDetached: true, state: 'running', servers, registryUrl }
 }
 
-async function foregroundBroker(
+async function lockingBroker(
   context: CommandContext,
   directory: string,
 ): Promise<ProjectBroker | undefined> {
@@ -140,7 +160,7 @@ async function foregroundBroker(
     if (!exists(context, directory) || !(await fs.isHeld(directory))) return undefined
     const meta = readMetaProperties(fs, directory)
     if (meta === undefined || meta === 'garbled') return undefined
-    return { directory, state: 'foreground', clusterId: meta.clusterId }
+    return { directory, state: 'locked', clusterId: meta.clusterId }
   } catch (error) {
     // The directory belongs to another user, as a container's volume does.
     if (codeOf(error) === '') throw error
@@ -150,7 +170,7 @@ async function foregroundBroker(
 
 /**
  * Checks the files first, because a sandbox may deny Unix sockets even if nothing listens. On
- * Windows the socket is a named pipe, so `otherFile` shows that the process has run there.
+ * Windows the socket is a named pipe, so `otherFile` shows that the process may be there.
  */
 function mayListen(context: CommandContext, socketFile: string, otherFile: string): boolean {
   return exists(context, process.platform === 'win32' ? otherFile : socketFile)
@@ -173,15 +193,5 @@ function textOf({ fs }: CommandContext, path: string): string {
   } catch (error) {
     if (codeOf(error) === '') throw error
     return ''
-  }
-}
-
-function exists({ fs }: CommandContext, path: string): boolean {
-  try {
-    return fs.stat(path) !== undefined
-  } catch (error) {
-    // A parent folder may be unreadable.
-    if (codeOf(error) === '') throw error
-    return false
   }
 }

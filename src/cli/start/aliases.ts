@@ -4,7 +4,6 @@ import { type Aliases, WITHOUT_VALUE } from '../shared/alias.ts'
 export const START_ALIASES: Aliases = {
   commands: [
     { typed: 'up', means: '' },
-    { typed: 'restart', advice: "Run 'samsa stop', and then 'samsa start' with your options." },
     {
       typed: 'serve|server|kafka-server-start|kafka-server-start.sh',
       advice: "Use 'samsa start', which also takes a properties file.",

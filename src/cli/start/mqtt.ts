@@ -30,6 +30,8 @@ export interface MqttOptions extends RouteOptions {
 
 export interface MqttEndpoint {
   readonly address: Address
+  /** The URL for clients on this machine. */
+  readonly url: string
   /** The URLs for devices on the network. The list is empty without --mqtt-host. */
   readonly deviceUrls: readonly string[]
   /**
@@ -61,7 +63,7 @@ export async function takeMqttPort(
   const origins = (options['mqtt-origin'] ?? []).map(originOf)
   const listener = guardingListener(config)
   const host = parseMqttHost(options['mqtt-host'])
-  const address = { host: host ?? (listener ? addOnHost(config, listener) : ''), port }
+  const address = { host: host ?? (listener ? addOnHost(config, listener) : 'localhost'), port }
   const rejected = rejectionLogger(context.clock, log, 'an MQTT client')
   const guard =
     listener && mqttGuard(listener, { context, config, rejected, parts: () => own.parts() })
@@ -77,6 +79,7 @@ export async function takeMqttPort(
   let running: RunningMqttPort | undefined
   return {
     address: listening.address,
+    url: urlAt(address.host),
     deviceUrls,
     async serve(forClients, target) {
       const { here, connect } = toOwnCluster(own, config, forClients)
@@ -124,7 +127,7 @@ function urlOf({ host, port }: Address, hasTls: boolean): string {
  * Normalizes a URL to the form of an Origin header. Browsers send `null` for local files and
  * sandboxed frames.
  */
-function originOf(text: string): string {
+export function originOf(text: string): string {
   if (text === '*' || text === 'null') return text
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url !== undefined && url.host !== '' && !url.host.includes('*') && url.pathname.length <= 1) {

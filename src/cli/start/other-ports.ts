@@ -3,7 +3,7 @@
 // only the broker, so these ports must accept connections by the time it responds.
 import type { CommandTarget } from '../../client/printed-command.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import type { Address } from '../../net/network.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { portNumber } from '../shared/configuration.ts'
@@ -21,7 +21,6 @@ export interface PortOptions extends MqttOptions {
   readonly 'mqtt-port': string | undefined
   readonly 'schema-registry-port'?: string | undefined
   readonly 'rest-port'?: string | undefined
-  readonly 'rest-protobuf-json'?: string | undefined
   readonly 'control-port': string | undefined
 }
 
@@ -67,7 +66,7 @@ export class OtherPorts {
         : undefined
       seeding?.attach(own!)
       registry = await takeRegistry(environment, options['schema-registry-port'], own)
-      proxy = await takeProxy(environment, options, own)
+      proxy = await takeProxy(environment, options['rest-port'], own)
       const mqtt = await takeMqtt(environment, options, own)
       return new OtherPorts({ mqtt, control, registry, proxy, own, seeding })
     } catch (error) {
@@ -97,6 +96,10 @@ export class OtherPorts {
 
   get registry(): RegistryEndpoint | undefined {
     return this.#registry
+  }
+
+  get mqttUrl(): string | undefined {
+    return this.#mqtt?.url
   }
 
   /** The URL of the REST proxy. */
@@ -148,16 +151,9 @@ async function takeRegistry(
 
 async function takeProxy(
   environment: PortEnvironment,
-  { 'rest-port': port, 'rest-protobuf-json': protobufJson }: PortOptions,
+  port: string | undefined,
   own: OwnBroker | undefined,
 ): Promise<ProxyEndpoint | undefined> {
-  if (port === undefined && protobufJson !== undefined)
-    throw usageFailure('--rest-protobuf-json requires --rest-port.')
-  if (protobufJson !== undefined && protobufJson !== 'standard') {
-    throw usageFailure(
-      `Invalid value '${protobufJson}' for --rest-protobuf-json: expected standard.`,
-    )
-  }
   if (port === undefined || own === undefined) return undefined
   const number = portNumber('--rest-port', port)
   return (await import('./rest-proxy.ts')).takeProxyPort({ ...environment, own }, number)
@@ -169,13 +165,7 @@ async function takeMqtt(
   own: OwnBroker | undefined,
 ): Promise<MqttEndpoint | undefined> {
   const port = options['mqtt-port']
-  if (port === undefined || own === undefined) {
-    const names = ['mqtt-host', 'mqtt-origin', 'route', 'routes'] as const
-    const idle = names.find((name) => options[name]?.length)
-    if (idle)
-      throw usageFailure(`--${idle} requires --mqtt-port, the port that MQTT clients connect to.`)
-    return undefined
-  }
+  if (port === undefined || own === undefined) return undefined
   const { takeMqttPort } = await import('./mqtt.ts')
   return takeMqttPort({ context, config, log, own }, portNumber('--mqtt-port', port), options)
 }

@@ -8,7 +8,7 @@ import type { BrokerConfig } from '../../config/load.ts'
 import type { Address, Network, Socket, SocketEvents } from '../../net/network.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import { InsideNetwork } from '../../net/inside-network.ts'
-import type { StartBroker } from './command.ts'
+import type { StartBroker } from './running-broker.ts'
 
 export interface OwnBroker {
   readonly startBroker: StartBroker

@@ -3,16 +3,17 @@
 // As long as the cluster has a single broker, clients are held back until the seed is complete.
 // Otherwise a health check would pass too early, and an application could create a seeded topic
 // with other settings or write to it first.
-import type { Logger } from '../../../base/logger.ts'
+import { type Logger, silentLogger } from '../../../base/logger.ts'
 import { EMPTY_SEED, type Seed } from '../../addons/seed/seed.ts'
 import type { CommandTarget } from '../../client/printed-command.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { usageFailure } from '../../../base/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Address, Network, Socket } from '../../net/network.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 import { type ConnectionRouter, RoutedConnection } from '../../net/shared-port.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
+import type { SeedLog } from '../shared/background-control.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { retentionSettings, seedCluster } from '../shared/servers/seeding.ts'
 import { parseTopicOption, topicsInEnvironment } from '../../addons/seed/topic-option.ts'
@@ -31,6 +32,15 @@ interface SeedingEnvironment {
   readonly context: CommandContext
   readonly config: BrokerConfig
   readonly log: Logger
+  /** See ApplyOptions. */
+  readonly resetCommand?: string | undefined
+}
+
+/** How the running broker is reached. */
+interface Destination {
+  readonly listener: Address
+  readonly target: CommandTarget
+  readonly registry: StartedRegistry | undefined
 }
 
 /** The most connections that can wait for seeding to finish. Any further ones are closed. */
@@ -41,8 +51,10 @@ export class Seeding {
   #setRegistered!: () => void
   readonly #registered = new Promise<void>((resolve) => (this.#setRegistered = resolve))
   readonly #environment: SeedingEnvironment
-  readonly #isDurable: boolean
-  readonly #isForTests: boolean
+  readonly #flags: SeedFlags
+  #destination: Destination | undefined
+  /** Settles when the last call of `applyAgain` has ended. */
+  #lastRun: Promise<unknown> = Promise.resolve()
   /** Lets each held connection proceed. Undefined once clients are no longer held back. */
   #heldConnections: Map<Socket, () => void> | undefined = new Map()
   #ownBroker: OwnBroker | undefined
@@ -50,8 +62,7 @@ export class Seeding {
   private constructor(environment: SeedingEnvironment, seed: Seed, flags: SeedFlags) {
     this.#environment = environment
     this.seed = seed
-    this.#isDurable = !flags.memory
-    this.#isForTests = flags['control-port'] !== undefined
+    this.#flags = flags
   }
 
   /** Resolves with undefined on a controller, which has no topics. Rejects with StartFailure. */
@@ -157,7 +168,42 @@ export class Seeding {
     target: CommandTarget,
     registry: StartedRegistry | undefined,
   ): Promise<boolean> {
-    const { context, config, log } = this.#environment
+    this.#destination = { listener, target, registry }
+    const { config, log } = this.#environment
+    const agesByArrival = this.settings.length > 0 || config.get('samsa.record.age') === 'arrival'
+    const isComplete = await this.#apply(this.seed, log, agesByArrival)
+    if (isComplete) this.#release()
+    return isComplete
+  }
+
+  /** Reads the folder again, and applies it to the running broker. Rejects with StartFailure. */
+  readonly applyAgain = (): Promise<SeedLog> => {
+    const result = this.#lastRun.then(() => this.#reload())
+    this.#lastRun = result.catch(() => undefined)
+    return result
+  }
+
+  async #reload(): Promise<SeedLog> {
+    const lines: SeedLog[number][] = []
+    const at = (level: 'info' | 'warn') => (message: string) => {
+      this.#environment.log[level](message)
+      lines.push({ level, message })
+    }
+    const log = { ...silentLogger, info: at('info'), warn: at('warn') }
+    const { seed, settings } = (await Seeding.load({ ...this.#environment, log }, this.#flags))!
+    const age = this.#ownBroker!.parts()!.configLayers().broker.get('samsa.record.age')
+    if (settings.length > 0 && age !== 'arrival') {
+      throw new StartFailure(
+        "The seed now has records, which need samsa.record.age=arrival. Run 'samsa restart'.",
+      )
+    }
+    if (await this.#apply(seed, log, age === 'arrival')) return lines
+    throw new StartFailure('The broker was stopped during seeding. Start it again to resume.')
+  }
+
+  async #apply(seed: Seed, log: Logger, agesByArrival: boolean): Promise<boolean> {
+    const { context, config, resetCommand } = this.#environment
+    const { listener, target, registry } = this.#destination!
     const { here, connect } = toOwnCluster(this.#ownBroker!, config, listener)
     const inner = this.#ownBroker!.network
     const network = { connect, listen: inner.listen.bind(inner) }
@@ -165,26 +211,25 @@ export class Seeding {
       config.get('controller.quorum.voters'),
       config.get('controller.quorum.bootstrap.servers'),
     ]
-    const agesByArrival = this.settings.length > 0 || config.get('samsa.record.age') === 'arrival'
-    if (this.#isDurable && agesByArrival && retentionSettings(this.seed).length > 0) {
+    const isOnDisk = !this.#flags.memory
+    if (isOnDisk && agesByArrival && retentionSettings(seed).length > 0)
       markAsSeeded(context.fs, config)
-    }
-    const isComplete = await seedCluster(context, this.seed, {
-      registryUrl: registry?.url,
+    return seedCluster(context, seed, {
       cluster: { network, bootstrap: [here], prefersBootstrap: true, target },
       log,
+      resetCommand,
       registry: registry?.serve,
+      registryUrl: registry?.url,
       beforeTopics: () => Promise.resolve(this.#setRegistered()),
-      isDurable: this.#isDurable,
-      keepsRecords: !this.#isForTests,
+      // A running broker outlives a failure, after which the next attempt has to resume.
+      isDurable: isOnDisk || seed !== this.seed,
+      keepsRecords: this.#flags['control-port'] === undefined,
       expectsBrokers:
         config.get('process.roles')?.includes('controller') === false ||
         voters.some((list) => list.length > 1),
       nowMs: context.clock.now(),
       stopped: context.stopSignal(),
     })
-    if (isComplete) this.#release()
-    return isComplete
   }
 
   /** Closes the connections that are still held back, because seeding did not finish. */

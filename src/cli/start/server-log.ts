@@ -1,13 +1,8 @@
 // Copies the log of a broker that kafka-server-start.sh started to server.log, where scripts
 // written for Apache Kafka look for it.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { SERVER_LOG_VARIABLE } from '../../config/kafka-layout.ts'
 import type { CommandContext } from '../shared/context.ts'
-
-/**
- * The variable in which the script passes the file's path. Its name does not start with SAMSA_ or
- * KAFKA_, because such variables are read as configuration keys.
- */
-export const SERVER_LOG_VARIABLE = 'SERVER_LOG_OF_SAMSA'
 
 /** At this size the file is renamed to server.log.1, which replaces the previous one. */
 export const MAX_SERVER_LOG_BYTES = 5 * 1024 * 1024

@@ -50,7 +50,8 @@ export const TOPICS_ALIASES: Aliases = {
       actions: ['list', 'describe', 'delete'],
     },
     { typed: '-o|--output|--format|--json|-J', advice: 'This command prints only text.' },
-    { typed: '-y|--yes|-f|--force', advice: 'This command never asks for confirmation.' },
+    { typed: '-y|--yes', means: '' },
+    { typed: '-f|--force', advice: 'This command never asks for confirmation.' },
     ...CONNECTION_ALIASES,
   ],
 }

@@ -22,6 +22,7 @@ export const transactionsDeclaration = {
   name: 'transactions',
   summary: 'List (the default), describe or abort transactions',
   operands: ['[list|describe|abort]', '[TRANSACTIONAL-ID...]'],
+  deletes: ['abort'],
   options: {
     ...CONNECTION_OPTIONS,
     all: {

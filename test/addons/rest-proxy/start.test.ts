@@ -7,6 +7,7 @@ import '../../../src/cli/start/own-broker.ts'
 import '../../../src/cli/start/rest-proxy.ts'
 import { restProxy } from '../../../src/cli/rest-proxy/command.ts'
 import { OtherPorts } from '../../../src/cli/start/other-ports.ts'
+import { planStart } from '../../../src/cli/start/plan.ts'
 import { proxySettings } from '../../../src/cli/rest-proxy/settings.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
@@ -153,16 +154,8 @@ test('both commands accept only the standard JSON form of Protobuf', async () =>
   const settings = (value) => proxySettings(context, { ...words, set: [`protobuf.json=${value}`] })
   expect(settings('standard')).toMatchObject({ idle: [] })
   expect(() => settings('declared')).toThrow('expected one of standard')
-  const around = { context, config: loadConfig({ set: SET }), log: silentLogger }
-  const unused = {
-    route: [],
-    routes: undefined,
-    'dead-letter-topic': undefined,
-    'mqtt-port': undefined,
-    'control-port': undefined,
-  }
   const take = (port, form) =>
-    OtherPorts.take(around, { ...unused, 'rest-port': port, 'rest-protobuf-json': form })
+    planStart(context, [...(port ? ['--rest-port', port] : []), '--rest-protobuf-json', form])
   await expect(take('0', 'declared')).rejects.toThrow('expected standard')
   await expect(take(undefined, 'standard')).rejects.toThrow('requires --rest-port')
 })

@@ -128,7 +128,7 @@ test('after any history, a topic matches its seed or is named, and has lost no r
           .filter((value) => value !== 'own')
           .toSorted()
           .join() === values.join()
-      expect([steps, applied.differences.length === 0]).toEqual([steps, matches])
+      expect(applied.differences.length === 0, JSON.stringify({ steps, step, after })).toBe(matches)
     }
   }
 })

@@ -9,8 +9,11 @@ import { detach } from '../../../src/cli/background/detach.ts'
 import type { SpawnBroker } from '../../../src/cli/background/process.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
 import type { CommandContext } from '../../../src/cli/shared/context.ts'
-import { start, type StartBroker } from '../../../src/cli/start/command.ts'
-import { loadConfig } from '../../../src/config/load.ts'
+import { start } from '../../../src/cli/start/command.ts'
+import type { StartBroker } from '../../../src/cli/start/running-broker.ts'
+import { serveRequests } from '../../../src/cli/process/control-channel.ts'
+import { settingsOf } from '../../../src/cli/start/launch.ts'
+import { planStart } from '../../../src/cli/start/plan.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { skipWithout } from '../../support/platform.ts'
@@ -26,7 +29,7 @@ afterEach(async () => {
 })
 
 function contextOnDisk(more: Partial<CommandContext> = {}) {
-  return fakeContext({ fs: nodeFileSystem(), pause: () => setImmediate(), ...more })
+  return fakeContext({ fs: nodeFileSystem(), pause: () => setImmediate(), serveRequests, ...more })
 }
 
 async function samsa(...words: string[]) {
@@ -58,9 +61,9 @@ function spawnerOf(startBroker: StartBroker): SpawnBroker {
 
 function startDetached(spawn = spawnerOf(readyBroker), context = contextOnDisk(), memory = false) {
   const words = ['--detach', '--data-dir', directory, ...(memory ? ['--memory'] : [])]
-  const config = loadConfig({ set: [`log.dirs=${directory}`] })
-  const run = () => Promise.reject(new Error('The broker must run in the background process'))
-  return detach(context, { words, config, inMemory: memory, run }, spawn)
+  const settings = async () => settingsOf(context, await planStart(context, words))
+  const options = { words, directory, inMemory: memory, isDeclared: false, isJson: false, settings }
+  return detach(context, options, spawn)
 }
 
 test('returns when the broker is ready, and status and stop then find it', async () => {
@@ -78,7 +81,10 @@ test('returns when the broker is ready, and status and stop then find it', async
     exitCode: 0,
     out: expect.stringContaining('is running in the background'),
   })
-  await expect(startDetached()).rejects.toThrow(/already running in the background/)
+  await expect(startDetached()).rejects.toThrow(/already running .* other options: memory/)
+  const again = contextOnDisk()
+  expect(await startDetached(undefined, again, true)).toBe(0)
+  expect(again.printed.out).toContain('is already running in the background')
   expect(await samsa('stop')).toMatchObject({ exitCode: 0, error: '' })
   expect((await samsa('logs', '--tail=1')).out).toMatch(/shut down completed\n$/)
   expect((await samsa('status')).exitCode).toBe(1)
@@ -133,12 +139,12 @@ test('after a crash, stop signals no process and a new start succeeds', async (c
   expect(await startDetached()).toBe(0)
 })
 
-test('recognises a broker in the foreground and leaves it running', async () => {
+test('recognises a broker without a control socket and leaves it running', async () => {
   const lock = await nodeFileSystem().lock(directory)
   expect(JSON.parse((await samsa('status', '--json')).out).state).toBe('foreground')
   const stopped = await samsa('stop')
   expect(stopped.exitCode).toBe(1)
-  expect(stopped.error).toMatch(/was not started with --detach/)
+  expect(stopped.error).toMatch(/has no control socket/)
   await expect(startDetached()).rejects.toThrow(/in use by another broker/)
   lock?.release()
 })
@@ -170,8 +176,14 @@ test('does not report the error of a concurrent start that shares the log', asyn
 test.each(['/dev/stdin', '/dev/fd/63'])(
   'rejects %s, which the broker cannot read',
   async (file) => {
-    const config = loadConfig({ set: [`log.dirs=${directory}`] })
-    const options = { words: [file, '--detach'], config, inMemory: false, run: async () => 0 }
+    const options = {
+      words: [file, '--detach'],
+      directory,
+      inMemory: false,
+      isDeclared: false,
+      isJson: false,
+      settings: async () => ({}),
+    }
     const exiting: SpawnBroker = () => ({ pid: 1, exited: Promise.resolve(0), terminate() {} })
     await expect(detach(contextOnDisk(), options, exiting)).rejects.toThrow(`Cannot use ${file}`)
   },

@@ -34,7 +34,7 @@ test('rejects an unknown shell', async () => {
 
 test('prints one candidate per line, with a description for zsh and fish', async () => {
   expect(await complete('bash', 'samsa sto', 'sto')).toEqual(['words', 'stop', 'storage'])
-  expect(await complete('fish', 'sto')).toContain('stop\tStop a background broker')
+  expect(await complete('fish', 'sto')).toContain('stop\tStop the broker')
   expect(await complete('zsh', 'cluster', '')).toContain('resume\tResume node N after a pause')
   expect(await complete('bash', 'samsa start --data-dir=', '')).toEqual(['directories'])
 })

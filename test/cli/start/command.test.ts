@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest'
-import { type RunningBroker, start, type StartBroker } from '../../../src/cli/start/command.ts'
+import { start } from '../../../src/cli/start/command.ts'
+import type { RunningBroker, StartBroker } from '../../../src/cli/start/running-broker.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { fakeContext } from '../fake-context.ts'
 

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import type { ConsolePortOptions } from '../../../src/cli/process/console-port.ts'
 import { CLUSTER_NODE_VARIABLE } from '../../../src/cli/process/process-life.ts'
-import { start, type StartBroker } from '../../../src/cli/start/command.ts'
+import { start } from '../../../src/cli/start/command.ts'
+import type { StartBroker } from '../../../src/cli/start/running-broker.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { fakeContext } from '../fake-context.ts'
 

@@ -1,0 +1,2 @@
+# `samsa run -- go test` and `samsa start` read this file.
+seed: seed

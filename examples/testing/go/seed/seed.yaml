@@ -1,0 +1,3 @@
+topics:
+  orders: 1
+  invoices: 1

@@ -1,0 +1,92 @@
+// `samsa start --detach` for a broker that is already running. If the options are the same, that
+// broker applies its seed again.
+import { createLogger } from '../../../base/logger.ts'
+import { joinShortened } from '../../../base/number-text.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
+import {
+  type BrokerStatus,
+  type Launch,
+  requestLaunch,
+  requestSeed,
+} from '../shared/background-control.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { errorText } from '../shared/error-text.ts'
+import { commandFor } from './directory.ts'
+import { withProgress } from './progress.ts'
+import { describeStatus } from './status.ts'
+
+export interface WantedBroker {
+  /** The arguments of `samsa start`. */
+  readonly words: readonly string[]
+  readonly directory: string
+  readonly settings: () => Promise<Launch['settings']>
+  /** Whether the log has the format JSON. */
+  readonly isJson: boolean
+}
+
+const MAX_LISTED_NAMES = 5
+
+/** Rejects with StartFailure if the broker runs with other options, or if the seed fails. */
+export async function reuseBroker(
+  context: CommandContext,
+  wanted: WantedBroker,
+  running: BrokerStatus,
+): Promise<number> {
+  const { directory, isJson } = wanted
+  rejectOtherOptions(context, wanted, await launchOf(context, directory), await wanted.settings())
+  const lines = await withProgress(context, 'apply the seed', requestSeed(directory))
+  if (lines === undefined) throw stoppedMeanwhile(directory)
+  if (isJson) {
+    const log = createLogger({ format: 'json', clock: context.clock, write: context.log })
+    for (const { level, message } of lines) log[level](message)
+    const { pid, bootstrapServers, schemaRegistryUrl } = running
+    log.info('Already running', { pid, bootstrapServers, schemaRegistryUrl })
+    return 0
+  }
+  context.log(describeStatus(context, running, directory, 'already running'))
+  for (const { level, message } of lines) {
+    if (level === 'warn') context.error(errorText(context, message))
+    else context.log(`${message}\n`)
+  }
+  return 0
+}
+
+/** Asks the running broker how it was started. Rejects with StartFailure. */
+export async function launchOf(context: CommandContext, directory: string): Promise<Launch> {
+  const launch = await requestLaunch(directory).catch((error: unknown) => {
+    if (!(error instanceof StartFailure)) throw error
+    throw new StartFailure(
+      `Cannot get the options of the broker that is running in ${directory}. Run ` +
+        `'${commandFor(context, 'stop', directory)}', and start it again. ${error.message}`,
+    )
+  })
+  if (launch === undefined) throw stoppedMeanwhile(directory)
+  return launch
+}
+
+function stoppedMeanwhile(directory: string): StartFailure {
+  return new StartFailure(`The broker in ${directory} has just stopped. Run this command again.`)
+}
+
+function rejectOtherOptions(
+  context: CommandContext,
+  { directory, words }: WantedBroker,
+  launch: Launch,
+  settings: Launch['settings'],
+): void {
+  const names = new Set([...Object.keys(settings), ...Object.keys(launch.settings)])
+  const changed = [...names].filter((name) => settings[name] !== launch.settings[name])
+  if (changed.length === 0) return
+  const restart = `'${commandFor(context, 'restart', directory)}'`
+  const commandLine = (all: readonly string[]) =>
+    all.filter((word) => word !== '--detach').join('\0')
+  const advice =
+    commandLine(words) === commandLine(launch.words)
+      ? `Run ${restart} to apply the change.`
+      : `It has another command line, which ${restart} would keep. To use this one, run ` +
+        `'${commandFor(context, 'stop', directory)}' first.`
+  throw new StartFailure(
+    `A broker is already running in ${directory} with other options: ` +
+      `${joinShortened(changed, MAX_LISTED_NAMES)}.\n${advice}`,
+  )
+}

@@ -1,0 +1,112 @@
+// samsa.yaml comes with a cloned repository, so it must not open a port beyond loopback, or make
+// Samsa read or write outside the project. The functions of this file throw StartFailure if it
+// would.
+import { usageFailure } from '../../../base/start-failure.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { isInside, isSamePath, join, parentOf } from '../../../storage/fs/path.ts'
+import { withoutListenerPrefix } from '../../config/keys/index.ts'
+import { isLoopback } from '../../net/open-port.ts'
+import type { CommandContext } from './context.ts'
+import { exists, PROJECT_FILE } from './project-folder.ts'
+
+const DIRECTORY_KEYS = ['log.dir', 'log.dirs', 'metadata.log.dir']
+/** These keys join another cluster, contact another server, or move the default ports and files. */
+const COMMAND_LINE_KEYS = [
+  'controller.quorum.bootstrap.servers',
+  'controller.quorum.voters',
+  'process.roles',
+  'samsa.container',
+  'samsa.kafka.layout',
+  'sasl.oauthbearer.token.endpoint.url',
+]
+
+/** Whether the value of a configuration key is the path of a file or directory. */
+export function isPathKey(name: string): boolean {
+  return DIRECTORY_KEYS.includes(name) || /\.(location|file)$/.test(name)
+}
+
+/** Returns the value of a configuration key, with a path made relative to the working directory. */
+export function confinedSetting(
+  context: CommandContext,
+  folder: string,
+  name: string,
+  value: string,
+): string {
+  const key = withoutListenerPrefix(name)
+  const onCommandLine = `--set ${name}=VALUE`
+  if (DIRECTORY_KEYS.includes(key))
+    throw usageFailure('Choose the directory with the key data-dir.')
+  const namesStore = key === 'sasl.jaas.config' && value.includes('.location')
+  if (COMMAND_LINE_KEYS.includes(key) || namesStore)
+    throw usageFailure(`${PROJECT_FILE} cannot set this key. Pass ${onCommandLine} to samsa start.`)
+  if (isPathKey(key)) return confinedPath(context, folder, value.trim())
+  if (key.endsWith('.url')) {
+    const url = URL.parse(value.trim())
+    rejectRemoteHost(url?.protocol.startsWith('http') ? url.hostname : value, onCommandLine)
+  }
+  for (const listener of key === 'listeners' ? value.split(',') : []) {
+    const [, host] = /^\s*[\w-]+:\/\/(.*):\d+\s*$/.exec(listener) ?? []
+    if (host === undefined) throw usageFailure('Expected NAME://HOST:PORT for each listener.')
+    rejectRemoteHost(host, onCommandLine)
+  }
+  return value
+}
+
+/** `option` is the way to choose this host on the command line. */
+export function rejectRemoteHost(host: string, option: string): void {
+  if (isLoopback(host.replace(/^\[(.*)\]$/, '$1').toLowerCase())) return
+  throw usageFailure(
+    `${PROJECT_FILE} can use only a loopback address such as localhost, but this is ` +
+      `${host === '' ? 'every address' : `'${host}'`}. To allow it, pass ${option} to samsa start.`,
+  )
+}
+
+/** Returns a path from the file, relative to the working directory. */
+export function confinedPath(context: CommandContext, folder: string, text: string): string {
+  // Accept both separators, so that a file written on Windows works everywhere.
+  const names = text.split(/[/\\]/).filter((name) => name !== '' && name !== '.')
+  if (/^([/\\~]|[a-z]:|$)/i.test(text) || names.includes('..') || text.includes(',')) {
+    throw usageFailure(
+      `Invalid path '${text}': expected a relative path inside the project, without '..' or a ` +
+        'comma. Pass any other path on the command line.',
+    )
+  }
+  const path = names.reduce((parent, name) => join(parent, name), folder)
+  let existing = path
+  while (!exists(context, existing) && !isSamePath(existing, folder)) existing = parentOf(existing)
+  rejectIfOutside(context, folder, existing)
+  return path
+}
+
+/** Checks a directory that the broker writes to, since a repository can contain links. */
+export function rejectEscapingLinks(context: CommandContext, folder: string, directory: string) {
+  try {
+    if (context.fs.stat(directory)?.kind !== 'directory') return
+    rejectIfOutside(context, folder, directory)
+    for (const name of context.fs.readdir(directory))
+      rejectIfOutside(context, folder, join(directory, name))
+  } catch (error) {
+    // The broker reports a directory that it cannot use.
+    if (codeOf(error) === '') throw error
+  }
+}
+
+function rejectIfOutside({ fs }: CommandContext, folder: string, path: string): void {
+  if (fs.realPath === undefined) return
+  const project = fs.realPath(folder)
+  let target: string
+  try {
+    target = fs.realPath(path)
+  } catch (error) {
+    if (codeOf(error) === '') throw error
+    // Writing to a link whose target is missing creates the target. A running broker also removes
+    // files, but those are then no longer listed.
+    if (!fs.readdir(parentOf(path)).some((name) => join(parentOf(path), name) === path)) return
+    target = 'a missing file'
+  }
+  if (isInside(target, project) || isSamePath(target, project)) return
+  throw usageFailure(
+    `${path} is a link to ${target}, and ${PROJECT_FILE} can use only the project's own files. ` +
+      'Remove the link, or pass the path on the command line.',
+  )
+}

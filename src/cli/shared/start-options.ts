@@ -1,0 +1,103 @@
+// The options of `samsa start`. They are also the keys of samsa.yaml, which other commands read
+// too.
+import type { Arguments, CommandDeclaration } from './arguments.ts'
+import { CONFIGURATION_OPTIONS } from './configuration.ts'
+import { LIKE_OPTION } from './like-option.ts'
+import { CONSOLE_OPTIONS } from './servers/console.ts'
+import { ROUTE_OPTIONS } from './servers/mqtt-options.ts'
+
+export const START_OPTIONS = {
+  ...CONFIGURATION_OPTIONS,
+  memory: { type: 'boolean', doc: 'Keep all data in memory and discard it on exit' },
+  detach: {
+    type: 'boolean',
+    doc:
+      "Run in the background, and return when the broker is ready. See 'samsa status', " +
+      "'samsa logs' and 'samsa stop'",
+    notInFile: "To run in the background, use 'samsa start --detach'.",
+  },
+  like: LIKE_OPTION,
+  topic: {
+    type: 'string',
+    short: 't',
+    multiple: true,
+    value: 'NAME[:PARTITIONS]',
+    doc: 'Create this topic if it does not exist, with 1 partition by default (repeatable)',
+    notInFile: 'Declare topics in seed.yaml, and name its folder with the key seed.',
+  },
+  seed: {
+    type: 'string',
+    value: 'DIR',
+    doc: 'Load topics, records, schemas, users, ACLs and group offsets from a seed folder',
+  },
+  secure: {
+    type: 'boolean',
+    doc: 'Add a listener that requires TLS and a password, and print the client settings for it',
+    notInFile: "Its listener accepts other machines, so use 'samsa start --secure'.",
+  },
+  'mqtt-port': {
+    type: 'string',
+    value: 'N',
+    doc: 'Accept MQTT clients on port N and store their messages as records',
+  },
+  'mqtt-host': {
+    type: 'string',
+    value: 'HOST',
+    doc:
+      'Open only the MQTT port on this address of the machine, or on all IPv4 addresses with ' +
+      "0.0.0.0 (default: the Kafka listener's address)",
+  },
+  'mqtt-origin': {
+    type: 'string',
+    multiple: true,
+    value: 'URL',
+    doc:
+      'Allow web pages from this origin, such as https://example.com, to open WebSockets to ' +
+      'the MQTT port (repeatable). Pages from localhost are always allowed',
+  },
+  ...ROUTE_OPTIONS,
+  'schema-registry-port': {
+    type: 'string',
+    value: 'N',
+    doc: 'Serve a schema registry on port N, usually 8081',
+  },
+  'rest-port': {
+    type: 'string',
+    value: 'N',
+    doc: 'Serve a REST proxy on port N, usually 8082',
+  },
+  'rest-protobuf-json': {
+    type: 'string',
+    value: 'FORM',
+    doc:
+      'Return Protobuf records from the REST proxy in the standard JSON form, with camelCase ' +
+      'names and 64-bit integers as strings. FORM must be standard (default: standard)',
+  },
+  'control-port': {
+    type: 'string',
+    value: 'N',
+    doc:
+      'Serve the HTTP control API on port N, so that tests can reset the broker and inject ' +
+      'faults',
+  },
+  ...CONSOLE_OPTIONS,
+  'log-level': {
+    type: 'string',
+    value: 'LEVEL',
+    doc: 'Log at this level: debug, info, warn or error (default: info)',
+  },
+  'log-format': {
+    type: 'string',
+    value: 'FORMAT',
+    doc: 'Set the log format: text or json (default: text)',
+  },
+} as const satisfies CommandDeclaration['options']
+
+export type StartOptionName = keyof typeof START_OPTIONS
+export type StartOptions = Arguments<{ options: typeof START_OPTIONS }>['options']
+
+/** The options that choose a port. */
+export const PORT_OPTIONS = Object.keys(START_OPTIONS).filter((name) =>
+  name.endsWith('port'),
+) as PortOption[]
+export type PortOption = Extract<StartOptionName, `${string}port`>
