@@ -318,23 +318,34 @@ export class Fetcher {
     const polled: PolledPartition[] = []
     for (const state of [...this.#states.values()].filter(hasBuffered)) {
       if (!room.isEmpty && (room.records <= 0 || room.bytes <= 0)) break
-      const { topic, partition, leader, hasJumped, readableEnd } = state
-      if (state.isPaused || (leaderId !== undefined && leaderId !== leader!.nodeId)) continue
-      const fromOffset = state.place!.offset
-      const records: ConsumedRecord[] = []
-      const { highWatermark } = state.buffered.at(-1)!
-      const [response] = state.buffered
-      this.#takeFromPartition(state, room, records)
-      const nextOffset = state.place!.offset
-      if (nextOffset === fromOffset && !hasJumped) continue
-      state.hasJumped = false
-      const offsets = { fromOffset, nextOffset, highWatermark, readableEnd }
-      polled.push({ topic, topicId: leader!.topicId, partition, records, ...offsets })
-      // The next step continues this response, so that the order does not depend on its limits.
-      if (room.isStepwise !== true || state.buffered[0] !== response) this.#moveToBack(state)
+      if (state.isPaused || (leaderId !== undefined && leaderId !== state.leader!.nodeId)) continue
+      const one = this.#poll(state, room)
+      if (one !== undefined) polled.push(one)
     }
     if (polled.length > 0) this.#takenAt = this.#client.clock.monotonic()
     return polled
+  }
+
+  /** Like `take` for one partition, in a time that does not depend on the number of the others. */
+  takeOf(partition: TopicPartition, room: PollBudget): PolledPartition | undefined {
+    const state = this.#stateOf(partition)
+    return hasBuffered(state) ? this.#poll(state, room) : undefined
+  }
+
+  #poll(state: PartitionState, room: PollBudget): PolledPartition | undefined {
+    const { topic, partition, leader, hasJumped, readableEnd } = state
+    const fromOffset = state.place!.offset
+    const records: ConsumedRecord[] = []
+    const { highWatermark } = state.buffered.at(-1)!
+    const [response] = state.buffered
+    this.#takeFromPartition(state, room, records)
+    const nextOffset = state.place!.offset
+    if (nextOffset === fromOffset && !hasJumped) return undefined
+    state.hasJumped = false
+    // The next step continues this response, so that the order does not depend on its limits.
+    if (room.isStepwise !== true || state.buffered[0] !== response) this.#moveToBack(state)
+    const offsets = { fromOffset, nextOffset, highWatermark, readableEnd }
+    return { topic, topicId: leader!.topicId, partition, records, ...offsets }
   }
 
   #takeFromPartition(state: PartitionState, room: PollBudget, records: ConsumedRecord[]): void {

@@ -75,7 +75,9 @@ const METADATA_MAX_AGE_MS = 60_000
 /** A merge holds one response of each partition, so the partitions share this limit. */
 const MAX_MERGE_BYTES = 64 * 1024 * 1024
 const MAX_PARTITION_BYTES = 1024 * 1024
-const MERGE_STEP = { records: 512, bytes: 8 * 1024 * 1024 }
+/** The partitions share this many decoded records, so that few survive a garbage collection. */
+const MERGE_RECORDS = 8192
+const MERGE_STEP = { minRecords: 16, maxRecords: 512, bytes: 8 * 1024 * 1024 }
 
 /**
  * Looks up an offset in each of the given partitions, by timestamp or by LATEST, EARLIEST or
@@ -238,26 +240,35 @@ class TopicReader {
       fetcher.addAt({ topic, partition }, start, endOf(partition))
     fetcher.setMetadata([found])
     const merge = new TimeMerge<ConsumedRecord>(unread.map(([partition]) => partition))
+    const { minRecords, maxRecords, bytes } = MERGE_STEP
+    const share = Math.max(minRecords, Math.floor(MERGE_RECORDS / unread.length))
+    const budget = { records: Math.min(share, maxRecords), bytes, isEmpty: true, asViews }
+    const name = (partition: number) => ({ topic, partition })
+    let records: ConsumedRecord[] = []
     try {
       while (merge.awaited.size > 0) {
         if (signal?.aborted === true) return
-        fetcher.throwIfFailed()
-        const polled = fetcher.take({ ...MERGE_STEP, isEmpty: true, asViews })
-        const taken = new Map(polled.map(({ partition, records }) => [partition, records]))
+        if (records.length === 0) fetcher.throwIfFailed()
+        let hasMoved = false
         for (const partition of merge.awaited) {
+          const polled = fetcher.takeOf(name(partition), { ...budget })
           // Retention can move the position to the end without a poll result.
-          const position = fetcher.offsetAndEpochOf({ topic, partition })?.offset ?? -1
-          merge.add(partition, taken.get(partition) ?? [], position >= endOf(partition))
-          fetcher.pause({ topic, partition }, !merge.awaited.has(partition))
+          const position = fetcher.offsetAndEpochOf(name(partition))?.offset ?? -1
+          merge.add(partition, polled?.records ?? [], position >= endOf(partition))
+          fetcher.pause(name(partition), !merge.awaited.has(partition))
+          hasMoved ||= polled !== undefined
         }
-        const hasMoved = merge.awaited.size === 0 || polled.length > 0
-        const records = merge.take()
-        for (const partition of merge.awaited) fetcher.pause({ topic, partition }, false)
+        hasMoved ||= merge.awaited.size === 0
+        pushAll(records, merge.take())
+        for (const partition of merge.awaited) fetcher.pause(name(partition), false)
+        if (hasMoved && merge.awaited.size > 0 && records.length < maxRecords) continue
+        const isStalled = !hasMoved && records.length === 0
         if (records.length > 0) yield records
-        if (polled.length === 0) fetcher.throwIfFailed()
+        records = []
+        if (isStalled) fetcher.throwIfFailed()
         fetcher.startLookups()
         fetcher.fetch()
-        await (hasMoved ? this.#client.yieldToEventLoop() : this.#notifier.wait(Infinity, signal))
+        await (isStalled ? this.#notifier.wait(Infinity, signal) : this.#client.yieldToEventLoop())
       }
     } catch (error) {
       this.#client.invalidateTopic(topic)
