@@ -7,9 +7,9 @@ import { negativeTimeMessage, ImportFormatError } from '../record-files/fields.t
 import type { FileRecord } from '../record-files/file-record.ts'
 import { parseForm } from '../record-files/form.ts'
 import { fileReader, type ReadOptions } from '../record-files/record-file.ts'
-import { CopyError, TopicCopy } from '../record-files/topic-copy.ts'
+import { CopyError, copyTargetOf, TopicCopy } from '../record-files/topic-copy.ts'
 import { avroValues } from '../registry/serde/avro-values.ts'
-import { findSchema, InvalidRecord, InvalidSchema } from '../registry/serde/index.ts'
+import { copyRegistryOf, InvalidRecord, InvalidSchema } from '../registry/serde/index.ts'
 import { chooseMessage, messagesOf } from '../registry/serde/record-codec.ts'
 import { subjectOf } from '../registry/serde/schema-choice.ts'
 import { EncodingError, TopicEncoder } from '../registry/serde/topic-encoder.ts'
@@ -140,16 +140,16 @@ function importCopy(
   encoder: TopicEncoder,
   notices: string[],
 ): TopicCopy {
-  const registry = session.schemas.records?.registry
+  const { records } = session.schemas
   return new TopicCopy({
     topic,
     encoder,
-    findSchema: registry && ((wanted) => findSchema(registry, wanted)),
+    registry: records && copyRegistryOf(records),
     async lookUpTarget() {
       const client = await session.client()
       client.invalidateTopic(topic)
       const { length: partitions } = (await client.topic(topic)).partitions
-      return { partitions, cluster: (await client.metadata([])).clusterId }
+      return copyTargetOf(client, partitions)
     },
     registryAdvice: NO_REGISTRY,
     onMove: (notice) => notices.push(notice),

@@ -7,11 +7,11 @@ import {
   recordBytes,
   RecordCursor,
 } from '../../../protocol/records/index.ts'
-import { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
+import { SchemaEvidence, SCHEMAS_TOPIC } from '../registry/serde/schema-evidence.ts'
 import { schemaHeader } from '../registry/serde/wire.ts'
 import type { Selection } from './selection.ts'
 
-export const SCHEMAS_TOPIC = '_schemas'
+export { SCHEMAS_TOPIC }
 const MAX_SAMPLE_BYTES = 8 * 1024 * 1024
 
 const SOURCE_REGISTRY = `run samsa mirror with --exclude ${SCHEMAS_TOPIC}, and use the source's registry`

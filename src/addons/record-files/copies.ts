@@ -3,7 +3,7 @@
 import { isObject } from '../../../base/built-in-types.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import type { DumpSource, ParsedField } from '../../client/records/record-json.ts'
-import { type Part, PARTS } from '../registry/serde/schema-choice.ts'
+import { type Part, subjectOf } from '../registry/serde/schema-choice.ts'
 import { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
 import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
 
@@ -20,10 +20,15 @@ export interface SourceSchema {
   readonly fingerprint: string | undefined
 }
 
+/** A computed property name would be slow, and this runs many times for each record. */
+export function fingerprintIn({ source }: CopiedRecord, part: Part): string | null | undefined {
+  return part === 'key' ? source?.keySchema : source?.valueSchema
+}
+
 /** Returns undefined if the key or value has nothing that could be a schema ID. */
 export function sourceSchemaOf(record: CopiedRecord, part: Part): SourceSchema | undefined {
   const { bytes, isDecoded, schema } = record[part]
-  const fingerprint = record.source?.[`${part}Schema`]
+  const fingerprint = fingerprintIn(record, part)
   if (isDecoded) {
     const id = isObject(schema) ? schema['id'] : undefined
     return { key: typeof id === 'number' ? id : undefined, fingerprint: fingerprint ?? undefined }
@@ -33,27 +38,40 @@ export function sourceSchemaOf(record: CopiedRecord, part: Part): SourceSchema |
   return key === undefined ? undefined : { key, fingerprint }
 }
 
+const LONG_BYTES = 8
+
+/** Returns the ID if the dump does not say whether the part is a long or has that schema ID. */
+export function idOfLong(record: CopiedRecord, part: Part): number | undefined {
+  const { bytes, isDecoded } = record[part]
+  if (isDecoded || bytes?.length !== LONG_BYTES) return undefined
+  const isUnknown = fingerprintIn(record, part) === undefined
+  if (!isUnknown || schemaHeader(record.headers, part) !== undefined) return undefined
+  return schemaKeyOf(bytes) as number | undefined
+}
+
+/** Returns the part's subjects for the target's topic and for the source's. */
+export function subjectsOfCopy(topic: string, record: CopiedRecord, part: Part): string[] {
+  return [topic, record.source!.topic ?? topic].map((each) => subjectOf(each, part))
+}
+
 /** Notices the schema IDs in a dump that was written without a registry. */
 export class UnnamedSchemas {
-  readonly #eightByteParts: readonly Part[]
   #evidence: SchemaEvidence | undefined
   #topic: string | undefined
 
-  /** Long keys are common, so they are doubted only if the target is known to have schemas. */
-  constructor(hasSchemas: boolean) {
-    this.#eightByteParts = hasSchemas ? PARTS : ['value']
-  }
-
-  /** Call this for each record, in their order. */
-  isIn(record: CopiedRecord, part: Part): boolean {
+  /**
+   * Call this for each record, in their order. A part that `idOfLong` accepts counts as a number,
+   * unless `isClaimed` says that a schema of the target applies to it.
+   */
+  isIn(record: CopiedRecord, part: Part, isClaimed: boolean): boolean {
     const { bytes, isDecoded } = record[part]
     const source = record.source!
-    if (isDecoded || source[`${part}Schema`] !== undefined) return false
+    if (isDecoded || fingerprintIn(record, part) !== undefined) return false
     if (this.#evidence === undefined || source.topic !== this.#topic) {
       this.#topic = source.topic
-      this.#evidence = new SchemaEvidence(source.topic ?? '', this.#eightByteParts)
+      this.#evidence = new SchemaEvidence(source.topic ?? '')
     }
-    this.#evidence.add(part, bytes, schemaHeader(record.headers, part))
+    this.#evidence.add(part, bytes, schemaHeader(record.headers, part), isClaimed)
     return this.#evidence.has(part) && sourceSchemaOf(record, part) !== undefined
   }
 }

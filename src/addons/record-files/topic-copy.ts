@@ -3,26 +3,44 @@
 // key. Nothing is registered, and only the registry that the user has chosen is contacted.
 import { isError } from '../../../base/built-in-types.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
+import { errors } from '../../../protocol/errors.ts'
 import type { ParsedField } from '../../client/records/record-json.ts'
-import type { WantedSchema } from '../registry/serde/fingerprints.ts'
-import { type Part, PARTS, subjectOf } from '../registry/serde/schema-choice.ts'
+import { SCHEMAS_TOPIC } from '../registry/serde/schema-evidence.ts'
+import type { CopyRegistry } from '../registry/serde/fingerprints.ts'
+import { type Part, PARTS } from '../registry/serde/schema-choice.ts'
 import { EncodingError, type TopicEncoder } from '../registry/serde/topic-encoder.ts'
 import { idPrefix, prefixLength, SCHEMA_HEADERS } from '../registry/serde/wire.ts'
 import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
 import { type CopiedRecord, type Move, partitionOfCopy, sourceKeyIdOf } from './copies.ts'
-import { sourceSchemaOf, UnnamedSchemas, unnamedSchemaProblem } from './copies.ts'
+import { fingerprintIn, idOfLong, sourceSchemaOf, subjectsOfCopy } from './copies.ts'
+import { UnnamedSchemas, unnamedSchemaProblem } from './copies.ts'
 
 interface CopyTarget {
   readonly cluster: string | null
   readonly partitions: number
+  /** Whether a schema registry keeps its data in the cluster. */
+  readonly hasRegistry: boolean
+}
+
+interface Metadata {
+  readonly clusterId: string | null
+  readonly topics: readonly { readonly errorCode: number }[]
+}
+
+export async function copyTargetOf(
+  client: { metadata(topics: readonly string[]): Promise<Metadata> },
+  partitions: number,
+): Promise<CopyTarget> {
+  const { clusterId: cluster, topics } = await client.metadata([SCHEMAS_TOPIC])
+  return { cluster, partitions, hasRegistry: topics[0]?.errorCode === errors.NONE }
 }
 
 export interface TopicCopyOptions {
   readonly topic: string
   readonly encoder: TopicEncoder
   readonly lookUpTarget: () => Promise<CopyTarget>
-  /** `findSchema` for the topic's registry, or undefined if no registry is known. */
-  readonly findSchema: ((wanted: WantedSchema) => Promise<SchemaKey | undefined>) | undefined
+  /** The topic's registry, or undefined if none is known. */
+  readonly registry: CopyRegistry | undefined
   /** Whether the user wants to keep schema IDs, whatever they mean in the target. */
   readonly isRaw?: boolean
   /** Says how to name a registry. */
@@ -52,14 +70,15 @@ const RAW_ADVICE = "To keep the bytes unchanged, run 'samsa produce' with --raw.
 export class TopicCopy {
   readonly #options: TopicCopyOptions
   #target: CopyTarget | Error | undefined
-  readonly #unnamed: UnnamedSchemas
+  readonly #unnamed = new UnnamedSchemas()
   /** The target's key for each schema of the source. */
   readonly #schemas = new Map<string, SchemaKey | CopyError>()
+  /** The result of `claimOf` for each ID with which a possible long starts. */
+  readonly #claims = new Map<string, (bytes: Uint8Array) => boolean>()
   #hasMoved = false
 
   constructor(options: TopicCopyOptions) {
     this.#options = options
-    this.#unnamed = new UnnamedSchemas(options.findSchema !== undefined)
   }
 
   /** Whether `prepare` has been called for any record. */
@@ -69,8 +88,8 @@ export class TopicCopy {
 
   /** Makes the lookups for `convert`. Returns undefined if the record needs none. */
   prepare(record: CopiedRecord): Promise<void> | undefined {
-    if (this.#target === undefined || this.#lacks(record, 'key') || this.#lacks(record, 'value'))
-      return this.#lookUp(record)
+    const lacks = (part: Part) => this.#lacks(record, part) || this.#lacksClaim(record, part)
+    if (this.#target === undefined || lacks('key') || lacks('value')) return this.#lookUp(record)
     return this.#prepareEncoder(record)
   }
 
@@ -94,7 +113,17 @@ export class TopicCopy {
   async #lookUp(record: CopiedRecord): Promise<void> {
     this.#target ??= await this.#options.lookUpTarget().catch((error: Error) => error)
     if (this.#schemas.size >= MAX_SCHEMAS) this.#schemas.clear()
+    if (this.#claims.size >= MAX_SCHEMAS) this.#claims.clear()
+    const { topic, registry } = this.#options
     for (const part of PARTS) {
+      if (this.#lacksClaim(record, part)) {
+        const claim = await registry!
+          .claimOf(idOfLong(record, part)!, subjectsOfCopy(topic, record, part))
+          .catch((error: Error) => () => {
+            throw lookupError(part, error)
+          })
+        this.#claims.set(this.#claimNameOf(record, part)!, claim)
+      }
       if (!this.#lacks(record, part)) continue
       this.#schemas.set(this.#nameOf(record, part)!, await this.#find(record, part))
     }
@@ -108,12 +137,12 @@ export class TopicCopy {
   }
 
   async #find(record: CopiedRecord, part: Part): Promise<SchemaKey | CopyError> {
-    const { topic, findSchema } = this.#options
+    const { topic, registry } = this.#options
     const { key, fingerprint } = sourceSchemaOf(record, part)!
-    const subjects = [topic, record.source!.topic ?? topic].map((each) => subjectOf(each, part))
-    const found = await findSchema!({ key, fingerprint: fingerprint!, subjects }).catch(
-      (error: Error) => new CopyError(`Cannot look up the schema of the ${part}. ${error.message}`),
-    )
+    const subjects = subjectsOfCopy(topic, record, part)
+    const found = await registry!
+      .find({ key, fingerprint: fingerprint!, subjects })
+      .catch((error: Error) => lookupError(part, error))
     return (
       found ??
       new CopyError(
@@ -126,8 +155,8 @@ export class TopicCopy {
 
   /** Identifies the part's schema in `#schemas`. Returns undefined if it is not to be looked up. */
   #nameOf(record: CopiedRecord, part: Part): string | undefined {
-    const { findSchema, isRaw, encoder } = this.#options
-    if (findSchema === undefined || !record.source![`${part}Schema`]) return undefined
+    const { registry, isRaw, encoder } = this.#options
+    if (registry === undefined || !fingerprintIn(record, part)) return undefined
     const schema = sourceSchemaOf(record, part)
     if (record[part].isDecoded ? encoder.isFixed(part) : isRaw) return undefined
     return schema && `${part} ${schema.key} ${schema.fingerprint}`
@@ -143,19 +172,43 @@ export class TopicCopy {
     return name !== undefined && !this.#schemas.has(name)
   }
 
+  /** Identifies a possible long in `#claims`. Returns undefined if it is not to be looked up. */
+  #claimNameOf(record: CopiedRecord, part: Part): string | undefined {
+    const id = idOfLong(record, part)
+    if (id === undefined || this.#options.registry === undefined || this.#keepsIds(record))
+      return undefined
+    return `${part} ${id} ${record.source!.topic}`
+  }
+
+  #lacksClaim(record: CopiedRecord, part: Part): boolean {
+    const name = this.#claimNameOf(record, part)
+    return name !== undefined && !this.#claims.has(name)
+  }
+
+  #keepsIds({ source }: CopiedRecord): boolean {
+    const target = this.#target
+    if (this.#options.isRaw || target === undefined || isError(target)) return true
+    return target.cluster !== null && source!.cluster === target.cluster
+  }
+
   /** Throws CopyError unless the part's schema ID, if it has one, is right or can be replaced. */
   #checkIds(record: CopiedRecord, part: Part, target: CopyTarget): void {
     const found = this.#found(record, part)
     if (isError(found)) throw found
-    const { isRaw, registryAdvice } = this.#options
-    if (found !== undefined || record[part].isDecoded || isRaw) return
-    if (target.cluster !== null && record.source!.cluster === target.cluster) return
+    const { registryAdvice } = this.#options
+    if (found !== undefined || record[part].isDecoded || this.#keepsIds(record)) return
     if (sourceSchemaOf(record, part)?.fingerprint !== undefined) {
       const problem = `The ${part} has a schema ID from another cluster.`
       throw new CopyError(`${problem} ${registryAdvice} ${RAW_ADVICE}`)
     }
-    if (this.#unnamed.isIn(record, part))
-      throw new CopyError(`${unnamedSchemaProblem(part)} ${RAW_ADVICE}`)
+    const name = this.#claimNameOf(record, part)
+    const isClaimed = name ? this.#claims.get(name)!(record[part].bytes!) : target.hasRegistry
+    if (!this.#unnamed.isIn(record, part, isClaimed)) return
+    const problem =
+      name === undefined && idOfLong(record, part) !== undefined
+        ? `The ${part} may be a long or have a schema ID. ${registryAdvice}`
+        : unnamedSchemaProblem(part)
+    throw new CopyError(`${problem} ${RAW_ADVICE}`)
   }
 
   /** Returns the key or value with the target's schema ID, as the encoder must see it. */
@@ -203,6 +256,10 @@ export class TopicCopy {
     onMove?.(`${reason}, so records are partitioned by key.`)
     return null
   }
+}
+
+function lookupError(part: Part, { message }: Error): CopyError {
+  return new CopyError(`Cannot look up the schema of the ${part}. ${message}`)
 }
 
 /** Replaces the start of `bytes`, which holds a key of the same kind as `old`. */

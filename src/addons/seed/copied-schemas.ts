@@ -1,7 +1,7 @@
 // Gives the records of a dump in a seed the seed's own schemas, because the dump's schema IDs mean
 // nothing in the registry that the seed is applied to.
 import { type CopiedRecord, sourceSchemaOf, UnnamedSchemas } from '../record-files/copies.ts'
-import { unnamedSchemaProblem } from '../record-files/copies.ts'
+import { idOfLong, subjectsOfCopy, unnamedSchemaProblem } from '../record-files/copies.ts'
 import { ImportFormatError } from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'
 import { type Part, PARTS, subjectOf } from '../registry/serde/schema-choice.ts'
@@ -12,14 +12,13 @@ export class CopiedSchemas {
   readonly #catalog: SchemaCatalog
   readonly #topic: string
   readonly #rawParts: readonly Part[]
-  readonly #unnamed: UnnamedSchemas
+  readonly #unnamed = new UnnamedSchemas()
 
   /** `rawParts` keep their bytes, because seed.yaml says that they have no schema. */
   constructor(catalog: SchemaCatalog, topic: string, rawParts: readonly Part[]) {
     this.#catalog = catalog
     this.#topic = topic
     this.#rawParts = rawParts
-    this.#unnamed = new UnnamedSchemas(catalog.schemas.length > 0)
   }
 
   /** Returns the record as `samsa export` would have written it. Throws ImportFormatError. */
@@ -30,7 +29,7 @@ export class CopiedSchemas {
       const field = record[part]
       if (!field.isDecoded && (this.#rawParts.includes(part) || field.schema === null)) continue
       const advice = `To keep the bytes unchanged, set ${part}Schema: null for the topic.`
-      if (this.#unnamed.isIn(record, part))
+      if (this.#unnamed.isIn(record, part, this.#claims(record, part)))
         throw new ImportFormatError(`${unnamedSchemaProblem(part)} ${advice}`, record.line)
       const { key, fingerprint } = sourceSchemaOf(record, part) ?? {}
       if (fingerprint === undefined) continue
@@ -50,6 +49,15 @@ export class CopiedSchemas {
       named = { ...named, headers, [part]: { ...field, ...content } }
     }
     return named
+  }
+
+  /** Whether a part that may be a long has a subject, or an ID that a new registry gives out. */
+  #claims(record: FileRecord, part: Part): boolean {
+    const id = idOfLong(record, part)
+    if (id === undefined) return false
+    const { schemas } = this.#catalog
+    const subjects = subjectsOfCopy(this.#topic, record, part)
+    return id <= schemas.length || schemas.some(({ subject }) => subjects.includes(subject))
   }
 }
 

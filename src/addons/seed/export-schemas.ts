@@ -88,16 +88,29 @@ export class SchemaExport {
       // A key must keep its bytes, because they are its identity.
       if (encoded !== undefined && (keyId === undefined || encoded.equals(bytes)))
         return { json, schema: { ...selector, message, id: keyId } }
-      // Protobuf's message indexes follow the ID, also in a header.
-      const rest = (header ?? bytes).subarray(prefixLength(key))
-      const base64 = Buffer.concat(header ? [rest, bytes] : [rest]).toString('base64')
-      return { json: JSON.stringify({ base64 }), schema: { ...selector, encoded: true, id: keyId } }
+      return stillEncoded(bytes, header, { ...selector, id: keyId })
     } catch (error) {
       if (error instanceof RegistryError && error.status === 404)
         this.#unknownIds.add(`${key} ${subject}`)
-      else if (!(error instanceof InvalidRecord || error instanceof InvalidSchema)) throw error
+      else if (error instanceof InvalidRecord) return this.#invalid(subject, bytes, header, isKey)
+      else if (!(error instanceof InvalidSchema)) throw error
       return undefined
     }
+  }
+
+  /** Invalid data keeps its schema if that is a version of the topic's own subject. */
+  async #invalid(
+    subject: string,
+    bytes: Uint8Array,
+    header: Uint8Array | undefined,
+    isKey: boolean,
+  ) {
+    if (!this.has(subject)) return undefined
+    const { id } = await this.#registry.schema(schemaKeyOf(bytes, header)!, subject)
+    const version = this.#subjects.get(subject)!.findIndex((each) => each.id === id) + 1
+    if (version === 0) return undefined
+    const keyId = isKey && header === undefined ? id : undefined
+    return stillEncoded(bytes, header, { subject, version, id: keyId })
   }
 
   /** Adds the schema files, and returns the `schemas` section of seed.yaml. */
@@ -181,6 +194,18 @@ export class SchemaExport {
     )
     return 'NONE'
   }
+}
+
+function stillEncoded(
+  bytes: Uint8Array,
+  header: Uint8Array | undefined,
+  named: SchemaSelector & { readonly id: number | undefined },
+) {
+  // Protobuf's message indexes follow the ID, also in a header.
+  const rest = (header ?? bytes).subarray(prefixLength(schemaKeyOf(bytes, header)!))
+  const base64 = Buffer.concat(header ? [rest, bytes] : [rest]).toString('base64')
+  const { id, ...selector } = named
+  return { json: JSON.stringify({ base64 }), schema: { ...selector, encoded: true, id } }
 }
 
 function encodedOrNothing(writer: RecordWriter, json: string): Buffer | undefined {

@@ -205,17 +205,14 @@ async function writeRecords(
     )
   }
   if (undecoded.part === undefined || isRaw) return count
-  if (schemas === undefined) {
-    throw new StartFailure(
-      `Nothing was exported, because the ${undecoded.part}s of topic ${name} have schema IDs. ` +
-        'Run samsa export with --schema-registry URL to include the schemas, or with --raw.',
-    )
-  }
-  warn(
-    `${name}: the registry cannot decode some ${undecoded.part}s that seem to have a schema ID, ` +
-      'so they were exported as raw bytes.',
+  throw new StartFailure(
+    schemas === undefined
+      ? `Nothing was exported, because the ${undecoded.part}s of topic ${name} have schema IDs. ` +
+          'Run samsa export with --schema-registry URL to include the schemas, or with --raw.'
+      : `Nothing was exported, because the registry cannot decode some ${undecoded.part}s of topic ` +
+          `${name}, whose schema IDs could mean other schemas after seeding. Pass their registry ` +
+          'as --schema-registry URL. To keep the bytes of those records, pass --raw as well.',
   )
-  return count
 }
 
 function sortedByKey<Value>(map: ReadonlyMap<string, Value>): Map<string, Value> {

@@ -59,7 +59,9 @@ export const exportDeclaration = {
     },
     raw: {
       type: 'boolean',
-      doc: 'Export the bytes of schema-encoded records without their schemas',
+      doc:
+        'Export the bytes of schema-encoded records without their schemas, unless ' +
+        '--schema-registry decodes them',
     },
     json: { type: 'boolean', doc: 'Print the summary of each exported topic as one line of JSON' },
   },
@@ -79,8 +81,6 @@ export async function runExport(
   const { options, operands } = parseArguments(exportDeclaration, words)
   const directory = operands[0]!
   const { max } = options
-  if (options.raw && options['schema-registry'] !== undefined)
-    throw usageFailure('Pass either --raw or --schema-registry.')
   if (max !== undefined && !/^\d{1,15}$/.test(max)) {
     throw usageFailure(`Invalid value '${max}' for --max: expected a non-negative integer.`)
   }
@@ -194,7 +194,7 @@ async function registryOf(
   context: CommandContext,
   options: Options,
 ): Promise<RegistryClient | undefined> {
-  if (options.raw) return undefined
+  if (options.raw && options['schema-registry'] === undefined) return undefined
   const url = options['schema-registry'] ?? (await ownRegistryUrl(context, options))
   if (url === undefined) return undefined
   const formats = await import('../../addons/registry/bundled-formats.ts')

@@ -1,5 +1,5 @@
 // Connects `samsa produce` to the rules for records that name their source.
-import { TopicCopy } from '../../addons/record-files/topic-copy.ts'
+import { copyTargetOf, TopicCopy } from '../../addons/record-files/topic-copy.ts'
 import type { Client } from '../../client/index.ts'
 import { unknownTopic } from '../shared/connection.ts'
 import type { Encoders } from './encoders.ts'
@@ -26,11 +26,8 @@ export function topicCopyOf(client: Client, settings: CopySettings): TopicCopy {
   return new TopicCopy({
     topic,
     encoder: encoders.topic,
-    findSchema: encoders.findSchema,
-    async lookUpTarget() {
-      const partitions = await lookUpPartitions()
-      return { partitions, cluster: (await client.metadata([])).clusterId }
-    },
+    registry: encoders.registry,
+    lookUpTarget: async () => copyTargetOf(client, await lookUpPartitions()),
     isRaw,
     registryAdvice: "Pass --schema-registry URL with this cluster's registry.",
     onMove,

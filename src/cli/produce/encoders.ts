@@ -21,7 +21,7 @@ export interface Encoders {
   /** The schemas that are known before the first record, for tables and generated records. */
   readonly writers: SchemaWriters
   /** Undefined without a registry. */
-  readonly findSchema?: TopicCopyOptions['findSchema']
+  readonly registry?: TopicCopyOptions['registry']
   /** Stops the producer before it sends outdated schema IDs. Undefined without a registry. */
   readonly checkTopic?: ProducerOptions['checkTopic']
   /** Set if the values need a subject that does not exist, unless they name their source. */
@@ -74,7 +74,7 @@ export async function openEncoders(context: CommandContext, settings: Settings):
   return {
     topic: encoder,
     writers: { key: fixed.key, value },
-    findSchema: (wanted) => formats.findSchema(registry, wanted),
+    registry: formats.copyRegistryOf(new formats.SchemaRecords(registry)),
     checkTopic: topicCheck(registry),
     missingSubject: missing,
   }

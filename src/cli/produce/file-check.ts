@@ -2,6 +2,7 @@
 // would be sent twice when the user has corrected the file or the options.
 import { printableLines } from '../../../base/printable.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
+import { asBuffer } from '../../../protocol/records/binary.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
 import { CopyError } from '../../addons/record-files/topic-copy.ts'
 import type { ProducerRecord } from '../../client/index.ts'
@@ -14,6 +15,15 @@ import { type TopicLimits, violationOf } from './topic-limits.ts'
 
 const PROGRESS_INTERVAL_MS = 2000
 
+/** JSON has no other way to write a zero byte, a schema ID header or a decoded part. */
+const SIGNS_OF_SCHEMA = /\\u0000|"base64"|Schema"|_schema_id"/
+
+/** Searching a line costs a fraction of parsing it. */
+function mayCopySchema(line: Uint8Array): boolean {
+  const text = asBuffer(line).toString('latin1')
+  return SIGNS_OF_SCHEMA.test(text) && text.includes('"source"')
+}
+
 interface CheckOptions extends Pick<FileInputOptions, 'encoders' | 'copy' | 'lookUpSizeLimit'> {
   readonly lookUpLimits: () => Promise<TopicLimits>
   readonly applyOptions: (record: ProducerRecord) => ProducerRecord
@@ -22,8 +32,8 @@ interface CheckOptions extends Pick<FileInputOptions, 'encoders' | 'copy' | 'loo
 
 /**
  * Rejects with StartFailure at the first record that could not be sent. Does nothing unless
- * standard input is a file. `form` is undefined for --json, whose lines are checked only if the first
- * one names its source.
+ * standard input is a file. `form` is undefined for --json, whose lines are checked only if they
+ * name their source and may have a schema.
  */
 export async function checkFile(
   context: CommandContext,
@@ -39,7 +49,7 @@ export async function checkFile(
   const stop = new DeferredStop(preview)
   const batches = form
     ? fileRecords(preview, form, { ...options, stop, maxOmittedBytes })
-    : lineRecords(preview, { json: true, 'key-separator': undefined }, options)
+    : lineRecords(preview, { json: true, 'key-separator': undefined }, options, mayCopySchema)
   const { clock } = context
   let count = 0
   let progressAt = clock.monotonic() + PROGRESS_INTERVAL_MS
@@ -48,7 +58,7 @@ export async function checkFile(
       const nowMs = clock.now()
       for (const { line, record } of batch) {
         if (record === undefined) continue
-        if (form === undefined && !copy.isUsed) return
+        if (form === undefined && !copy.isUsed) continue
         count++
         const problem =
           'message' in record ? record.message : violationOf(applyOptions(record), limits, nowMs)

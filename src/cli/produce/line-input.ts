@@ -24,11 +24,15 @@ interface LineOptions {
   readonly 'key-separator': string | undefined
 }
 
-/** Yields the records of each chunk of input, for input with one record per line. */
+/**
+ * Yields the records of each chunk of input, for input with one record per line. A line that is not
+ * wanted counts as blank.
+ */
 export async function* lineRecords(
   context: CommandContext,
   { json, 'key-separator': written }: LineOptions,
   reading: Pick<FileInputOptions, 'encoders' | 'copy' | 'lookUpSizeLimit'>,
+  isWanted?: (line: Uint8Array) => boolean,
 ): AsyncGenerator<Iterable<InputRecord>> {
   const { encoders, lookUpSizeLimit } = reading
   const separator = written && separatorIn(written)
@@ -36,6 +40,7 @@ export async function* lineRecords(
   let line = 0
   let hasKey = false
   const parse = (bytes: Uint8Array, nowMs: number): ReadRecord['record'] => {
+    if (isWanted?.(bytes) === false) return undefined
     if (json && bytes.length > MAX_UNCHECKED_VALUES) return () => longJsonRecord(bytes)
     if (json) return jsonRecord(bytes, reading, context.clock)
     const record = textRecord(bytes, nowMs)

@@ -351,6 +351,50 @@ describe('a dump from another cluster', () => {
     expect((await records('copy')).map(({ value }) => String(value))).toEqual([`${PAY.value}\0`])
   })
 
+  test('is refused whole if only a later line of a file names its source', async () => {
+    const { samsa } = await startCluster()
+    const text = lineOf({ value: 'a' }, null) + lineOf(PAY)
+    const { error } = await samsa('produce copy --json', text, { isFile: true })
+    expect(error).toContain('Nothing was sent. Line 2')
+  })
+
+  const hex = (digits: string) => ({ base64: Buffer.from(digits, 'hex').toString('base64') })
+  const TIME = '000001a2b3c4d5e6'
+  /** Also schema 1 with the Avro int 10,000. */
+  const AMBIGUOUS = '0000000001a09c01'
+
+  test.each([
+    ['times', TIME],
+    ['IDs that start like a schema of the target', '0000000001312d00'],
+    ['windowed IDs', `00000000ee6b2800${TIME}`],
+  ])('keeps longs that are %s', async (_, digits) => {
+    const { samsa, records, register, url } = await startCluster()
+    await register('other-value', SCHEMAS.pay.body)
+    const text = lineOf({ key: hex(digits), value: hex(digits) })
+    const { code, error } = await samsa(`produce copy --json --schema-registry ${url}`, text)
+    expect(code, error).toBe(0)
+    expect(Buffer.from((await records('copy'))[0]!.value!).toString('hex')).toBe(digits)
+    const { fs, addFile } = fakeContext()
+    addFile('/seed/t.jsonl', text)
+    addFile('/seed/seed.yaml', 'topics: { t: { records: t.jsonl } }')
+    expect((await samsa('seed /seed', '', { fs })).code).toBe(0)
+  })
+
+  test('keeps all longs in a cluster without a registry', async () => {
+    const { samsa } = await startCluster(false)
+    const text = lineOf({ key: hex(AMBIGUOUS), value: hex(TIME) })
+    expect((await samsa('produce copy --json', text)).code).toBe(0)
+  })
+
+  test.each(['key', 'value'])('rejects an 8-byte %s that could be misread', async (part) => {
+    const { samsa, register, url } = await startCluster()
+    await register('other-value', SCHEMAS.pay.body)
+    const text = lineOf({ value: 'a', [part]: hex(AMBIGUOUS) })
+    expect((await samsa('produce copy --json', text)).error).toContain('--schema-registry')
+    const { error } = await samsa(`produce copy --json --schema-registry ${url}`, text)
+    expect(error).toContain(`The ${part} seems to have a schema ID`)
+  })
+
   test('is not refused for long keys that its registry does not know as schema IDs', async () => {
     const source = await startCluster()
     const target = await startCluster()
@@ -364,6 +408,18 @@ describe('a dump from another cluster', () => {
     ).toBe(0)
     expect(Buffer.from((await target.records('copy'))[0]!.key!)).toEqual(key)
   })
+})
+
+test('an export keeps schema IDs that its registry lacks only with --raw', async () => {
+  const { samsa, register, url } = await startCluster()
+  const { fs } = fakeContext()
+  await register('t-value', SCHEMAS.pay.body)
+  const lines = ['\0\0\0\0\x01\x0e', '\0\0\0\0\x02\x0e'].map((value) => JSON.stringify({ value }))
+  await samsa('produce t --json', lines.join('\n'))
+  const line = `export /seed --schema-registry ${url}`
+  expect((await samsa(line, '', { fs })).error).toContain('Nothing was exported')
+  expect((await samsa(`${line} --raw`, '', { fs })).code).toBe(0)
+  expect(readFile(fs, '/seed/records/t.jsonl')!.toString()).toContain('{"cents":7}')
 })
 
 test('a seed keeps the schema IDs of a dump only with valueSchema: null', async () => {

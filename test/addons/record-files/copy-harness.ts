@@ -24,9 +24,9 @@ import { fakeContext } from '../../cli/fake-context.ts'
 
 export type Cluster = Awaited<ReturnType<typeof startCluster>>
 
-export async function startCluster() {
-  const kafka = await startKafka({ schemaRegistry: true })
-  const url = kafka.schemaRegistryUrl
+export async function startCluster(schemaRegistry = true) {
+  const kafka = await startKafka({ schemaRegistry })
+  const url = schemaRegistry ? kafka.schemaRegistryUrl : ''
   const bootstrap = [{ host: '127.0.0.1', port: Number(kafka.bootstrapServers.split(':').at(-1)) }]
   const connection = { network: tcpNetwork(), clock: systemClock(), bootstrap }
   const client = new Client(connection)
@@ -34,6 +34,8 @@ export async function startCluster() {
     await client.close()
     await kafka.stop()
   })
+  // The fixture's registry has no topic, unlike that of a broker.
+  if (schemaRegistry) await client.topic('_schemas', true)
   const request = async (path: string, body?: object) => {
     const headers = { 'content-type': 'application/json' }
     const post = body && { method: 'POST', headers, body: JSON.stringify(body) }

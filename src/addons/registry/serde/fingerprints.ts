@@ -46,11 +46,32 @@ export interface WantedSchema {
   readonly subjects: readonly string[]
 }
 
-/**
- * Returns the key under which the registry has the schema, or undefined if it does not have it.
- * Rejects with RegistryError.
- */
-export async function findSchema(
+/** The lookups that a copy makes in its target's registry. They reject with RegistryError. */
+export interface CopyRegistry {
+  /** Returns the key under which the registry has the schema, or undefined if it lacks it. */
+  find(wanted: WantedSchema): Promise<SchemaKey | undefined>
+  /**
+   * Returns a test for bytes that start with `id`: whether consumers would decode them, or expect a
+   * schema because one of the subjects exists.
+   */
+  claimOf(id: number, subjects: readonly string[]): Promise<(bytes: Uint8Array) => boolean>
+}
+
+export function copyRegistryOf(records: SchemaRecords): CopyRegistry {
+  const { registry } = records
+  let existing: readonly string[] | undefined
+  return {
+    find: (wanted) => findSchema(registry, wanted),
+    async claimOf(id, subjects) {
+      existing ??= await registry.subjects()
+      if (existing.some((subject) => subjects.includes(subject))) return () => true
+      const found = await registry.schema(id, subjects[0]).catch(ifUnusable)
+      return (bytes) => found !== undefined && decodes(records, found, bytes)
+    },
+  }
+}
+
+async function findSchema(
   registry: RegistryClient,
   { fingerprint, key, subjects }: WantedSchema,
 ): Promise<SchemaKey | undefined> {
@@ -112,7 +133,7 @@ export class TopicFingerprints {
     const header = schemaHeader(record.headers, part)
     const mayBeLong = header === undefined && bytes.length === LONG_BYTES
     if (known?.isUsed && !mayBeLong) return known.fingerprint
-    if (known === undefined || !this.#decodes(known, bytes, header))
+    if (known === undefined || !decodes(this.#records, known.registered, bytes, header))
       return mayBeLong ? null : undefined
     known.isUsed ||= !mayBeLong
     // Some numbers are valid data of another topic's schema.
@@ -127,14 +148,19 @@ export class TopicFingerprints {
     const isUsed = subjects.some((each) => withoutContext(each) === subject)
     return { registered, fingerprint: fingerprintOf(registered.schema), isUsed }
   }
+}
 
-  #decodes({ registered }: KnownSchema, bytes: Uint8Array, header?: Uint8Array): boolean {
-    try {
-      this.#records.decodeWith(registered, bytes, header)
-      return true
-    } catch (error) {
-      if (!isSchemaError(error)) throw error
-      return false
-    }
+function decodes(
+  records: SchemaRecords,
+  schema: RegisteredSchema,
+  bytes: Uint8Array,
+  header?: Uint8Array,
+): boolean {
+  try {
+    records.decodeWith(schema, bytes, header)
+    return true
+  } catch (error) {
+    if (!isSchemaError(error)) throw error
+    return false
   }
 }

@@ -4,7 +4,7 @@
 // and wire.ts directly, because they do not load the formats.
 export { InvalidRecord } from '../formats/errors.ts'
 export { InvalidSchema, type SchemaType } from '../formats/format.ts'
-export { findSchema, fingerprintOf, TopicFingerprints } from './fingerprints.ts'
+export { copyRegistryOf, fingerprintOf, TopicFingerprints } from './fingerprints.ts'
 export { jsonTextOf, quotePreciseDecimals } from './portable-json.ts'
 export { readableSchema } from './readable-schema.ts'
 export { codecOfFile, messagesOfFile, type RecordCodec, type SchemaFile } from './record-codec.ts'

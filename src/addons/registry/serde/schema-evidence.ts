@@ -3,9 +3,14 @@
 
 type Part = 'key' | 'value'
 
+/** The topic in which a registry keeps its data by default. */
+export const SCHEMAS_TOPIC = '_schemas'
+
 const PREFIX_BYTES = 5
 const INT_BYTES = 4
 const LONG_BYTES = 8
+/** Kafka Streams appends a time to a key, and then nothing, a sequence number or another time. */
+const WINDOWED_LONG_BYTES = [16, 20, 24]
 /**
  * The changelog of the unmatched records of a left or outer join, as Kafka Streams and Samsa name
  * it. Its keys start with a time and its values with a side, which both resemble a schema ID.
@@ -16,12 +21,9 @@ export class SchemaEvidence {
   /** Other binary data can start like an ID, so the fields that start with a zero byte vote. */
   readonly #votes = { key: 0, value: 0 }
   readonly #isExempt: boolean
-  readonly #eightByteParts: readonly Part[]
 
-  /** Eight bytes are more likely a long, such as a count, and vote only in `eightByteParts`. */
-  constructor(topic: string, eightByteParts: readonly Part[] = []) {
+  constructor(topic: string) {
     this.#isExempt = UNMATCHED_CHANGELOG.test(topic)
-    this.#eightByteParts = eightByteParts
   }
 
   /** Returns the part of the records that has schema IDs, if the records so far show one. */
@@ -33,11 +35,18 @@ export class SchemaEvidence {
     return !this.#isExempt && this.#votes[part] > 0
   }
 
-  /** `header` is the record's schema ID header for that part. */
-  add(part: Part, bytes: Uint8Array | null, header: Uint8Array | undefined): void {
+  /**
+   * `header` is the record's schema ID header for that part. Eight bytes are more likely a long, and
+   * vote only if the caller knows of a schema that claims them.
+   */
+  add(
+    part: Part,
+    bytes: Uint8Array | null,
+    header: Uint8Array | undefined,
+    isClaimed = false,
+  ): void {
     if (header !== undefined) this.#votes[part]++
-    else if (bytes?.length !== LONG_BYTES || this.#eightByteParts.includes(part))
-      this.#votes[part] += voteOf(bytes)
+    else if (bytes?.length !== LONG_BYTES || isClaimed) this.#votes[part] += voteOf(bytes)
   }
 }
 
@@ -47,7 +56,12 @@ function voteOf(bytes: Uint8Array | null): -1 | 0 | 1 {
   const isLength = bytes[1] === 0 && bytes.length - INT_BYTES === bytes[2]! * 256 + bytes[3]!
   const hasTime =
     bytes.length >= INT_BYTES + LONG_BYTES && bytes[4] === 0 && bytes[5] === 0 && bytes[6]! <= 1
-  if (isLength || hasTime) return -1
+  const isWindowedLong =
+    WINDOWED_LONG_BYTES.includes(bytes.length) &&
+    bytes[8] === 0 &&
+    bytes[9] === 0 &&
+    bytes[10] === 1
+  if (isLength || hasTime || isWindowedLong) return -1
   // No registry has an ID of 0, or of 2^24 and more.
   return bytes[1] === 0 && (bytes[2]! | bytes[3]! | bytes[4]!) !== 0 ? 1 : -1
 }
