@@ -37,6 +37,7 @@ const NOT_FOLLOWED = {
   'test/broker/cluster/second-start.test.ts follows the remedy': [
     'registration.ts: newer metadata',
   ],
+  'test/storage/directory/erase.test.ts follows the remedy': ['format.ts: interrupted reset'],
   'It ends a mirror, not a start': ['mirror-target.ts: memory limit'],
 }
 

@@ -64,7 +64,7 @@ export class CopyError extends Error {
 
 /** A dump has few schemas, but its lines can name anything. */
 const MAX_SCHEMAS = 1000
-const RAW_ADVICE = "To keep the bytes unchanged, run 'samsa produce' with --raw."
+const RAW_ADVICE = 'To keep the bytes unchanged, run samsa produce with --raw.'
 
 /** All methods expect records that have a `source`. */
 export class TopicCopy {

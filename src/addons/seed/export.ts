@@ -211,7 +211,8 @@ async function writeRecords(
           'Run samsa export with --schema-registry URL to include the schemas, or with --raw.'
       : `Nothing was exported, because the registry cannot decode some ${undecoded.part}s of topic ` +
           `${name}, whose schema IDs could mean other schemas after seeding. Pass their registry ` +
-          'as --schema-registry URL. To keep the bytes of those records, pass --raw as well.',
+          'to samsa export with --schema-registry URL. To keep the bytes of those records, run ' +
+          'samsa export with --raw as well.',
   )
 }
 

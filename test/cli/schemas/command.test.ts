@@ -99,7 +99,7 @@ test('registers references, by following the advice of its errors', async () => 
     'Registered /cart.avsc as version 1 of cart (ID 3)\n',
   )
   const box = 'schemas register box --schema /box.proto'
-  const [, advised] = /'samsa (.*?)'/.exec((await samsa(box)).error)
+  const [, advised] = /'bin\/samsa (.*?)'/.exec((await samsa(box)).error)
   expect((await samsa(advised.replace('--schema ', '--schema /'))).code).toBe(0)
   expect((await samsa(box)).code).toBe(0)
   expect((await json('schemas show box'))[0].references).toEqual([
