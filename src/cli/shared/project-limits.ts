@@ -78,13 +78,24 @@ export function confinedPath(context: CommandContext, folder: string, text: stri
   return path
 }
 
-/** Checks a directory that the broker writes to, since a repository can contain links. */
-export function rejectEscapingLinks(context: CommandContext, folder: string, directory: string) {
+/**
+ * Checks a directory that the broker writes to, since a repository can contain links. The default
+ * `depth` reaches the files of each partition.
+ */
+export function rejectEscapingLinks(
+  context: CommandContext,
+  folder: string,
+  directory: string,
+  depth = 2,
+): void {
   try {
     if (context.fs.stat(directory)?.kind !== 'directory') return
     rejectIfOutside(context, folder, directory)
-    for (const name of context.fs.readdir(directory))
-      rejectIfOutside(context, folder, join(directory, name))
+    for (const name of context.fs.readdir(directory)) {
+      const path = join(directory, name)
+      rejectIfOutside(context, folder, path)
+      if (depth > 1) rejectEscapingLinks(context, folder, path, depth - 1)
+    }
   } catch (error) {
     // The broker reports a directory that it cannot use.
     if (codeOf(error) === '') throw error

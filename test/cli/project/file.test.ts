@@ -268,7 +268,13 @@ describe('a cloned file', () => {
       await expect(read(text)).rejects.toThrow(`out is a link to ${home}`)
     const check = (name: string) => () =>
       rejectEscapingLinks(context, folder, path.join(folder, name))
+    const segment = path.join(folder, 'data', 'orders-0', '00000000000000000000.log')
+    fs.mkdirSync(path.dirname(segment))
+    fs.symlinkSync('..', path.join(folder, 'data', 'orders-0', 'up'))
     expect(check('data')).not.toThrow()
+    fs.symlinkSync(path.join(home, 'new'), segment)
+    expect(check('data')).toThrow('0.log is a link')
+    fs.rmSync(segment)
     expect(check('out')).toThrow('is a link')
     fs.symlinkSync(path.join(home, 'new'), path.join(folder, 'data', 'samsa.log'))
     expect(check('data')).toThrow('samsa.log is a link')
