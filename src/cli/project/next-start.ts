@@ -37,7 +37,8 @@ export interface Relaunch {
  */
 export async function planRelaunch(context: CommandContext, directory: string): Promise<Relaunch> {
   const { machine } = context
-  const status = await statusIn(context, directory)
+  // A broker knows its ports and its registry only when it is ready.
+  const status = (await statusIn(context, directory)) && (await settledStatus(context, directory))
   if (status === undefined) await rejectOtherBrokers(context, directory)
   const launch = status && (await launchOf(context, directory))
   const absolute = (path: string): string => machine?.absolute(path) ?? path

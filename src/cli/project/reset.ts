@@ -56,9 +56,15 @@ export async function reset(context: CommandContext, words: readonly string[]): 
   const next = await planRelaunch(context, projectDirectory(context))
   const { plan, running } = next
   const directory = erasableDirectory(context, plan)
-  if (running !== undefined) await checkPorts(context, next)
   const place =
     directory === undefined ? 'memory' : (context.machine?.absolute(directory) ?? directory)
+  if (running !== undefined && directory !== undefined && running.dataDirectory !== place) {
+    throw new StartFailure(
+      `The running broker uses ${running.dataDirectory}, but samsa.yaml declares ${place}. ` +
+        "Nothing was changed. To reset the declared directory, run 'samsa stop' first.",
+    )
+  }
+  if (running !== undefined) await checkPorts(context, next)
   if (!options.yes) {
     context.error(`This deletes all topics, records, groups and schemas in ${place}.\n`)
     await confirm(context, 'samsa reset')

@@ -133,6 +133,33 @@ fullTest(
   },
 )
 
+fullTest('reset deletes nothing while the broker uses another data directory', async () => {
+  const { root, run, ok, status } = await repository({ 'samsa.yaml': FREE_PORTS, ...PAYMENTS })
+  await ok('start --detach', { env: { KAFKA_LOG_DIRS: path.join(root, 'other') } })
+  const { pid } = await status()
+  expect(await run('reset --yes')).toMatchObject({
+    code: 1,
+    error: expect.stringMatching(/other.*Nothing was changed/),
+  })
+  expect((await status()).pid).toBe(pid)
+})
+
+fullTest('restart waits for a broker that is still starting', async () => {
+  const { root, write, ok, status } = await repository({ 'samsa.yaml': FREE_PORTS, ...PAYMENTS })
+  await ok('start --detach')
+  const { bootstrapServers } = await status()
+  await ok('stop')
+  write('samsa.yaml', FREE_PORTS.replace('0', bootstrapServers.split(':')[1]))
+  write('seed/seed.yaml', 'topics: {many: {records: many.jsonl}}')
+  write('seed/many.jsonl', '{"value":"a"}\n'.repeat(200_000))
+  const starting = ok('start --detach').catch(() => undefined)
+  const isListening = () => fs.existsSync(path.join(root, 'samsa-data/.samsa-control'))
+  await vi.waitUntil(isListening, { timeout: 100_000 })
+  await ok('restart')
+  await starting
+  expect(await status()).toMatchObject({ state: 'running', bootstrapServers })
+})
+
 test('a broker in the foreground responds like one in the background', async () => {
   const { root, ok, foreground, status } = await repository({
     'samsa.yaml': FREE_PORTS,
