@@ -167,6 +167,7 @@ export const LAYERS: Record<string, readonly string[]> = {
     'base',
     'protocol',
     'src/client/records',
+    'src/client/producer/partitioner.ts',
     'base/nearest.ts',
     'src/addons/registry',
   ],

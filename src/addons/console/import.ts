@@ -1,11 +1,13 @@
 // Parses an import file with the reader that seeds and `samsa produce` use. The page writes the
 // returned records in separate requests.
+import { pushAll } from '../../../base/arrays.ts'
 import { describeTopicConfigs } from '../../client/admin/configs.ts'
 import { timestampRetentionMs } from '../../client/admin/retention.ts'
 import { columnsNotice, type Warn } from '../record-files/entry.ts'
 import { negativeTimeMessage, ImportFormatError } from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'
 import { parseForm } from '../record-files/form.ts'
+import { HeldCopies } from '../record-files/held-copies.ts'
 import { fileReader, type ReadOptions } from '../record-files/record-file.ts'
 import { CopyError, copyTargetOf, TopicCopy } from '../record-files/topic-copy.ts'
 import { avroValues } from '../registry/serde/avro-values.ts'
@@ -31,6 +33,8 @@ const MAX_RESPONSE_RECORDS = 4000
 const MAX_RESPONSE_BYTES = 4_000_000
 /** A larger record does not fit into the default socket.request.max.bytes. */
 const MAX_CHARACTERS = 100_000_000
+
+type EncodedEntry = FileRecord & { readonly isUnplaced?: true | undefined }
 
 export async function parseImport(
   session: ClusterSession,
@@ -81,6 +85,7 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
   const warn: Warn = (message, line) => notices.push(`Line ${line}: ${message}`)
   const onColumns = (names: readonly string[]): void => void notices.push(columnsNotice(names))
   const read = fileReader({ ...options, schemaTypes, warn, onColumns })
+  const held = new HeldCopies<ImportedRecord>(copy)
   let entries: Iterator<FileRecord | ImportFormatError, void> | undefined
   function* nextRecords(): Generator<FileRecord> {
     for (
@@ -104,10 +109,15 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
     try {
       const records: ImportedRecord[] = []
       for (const entry of nextRecords()) {
-        records.push(
-          importedRecord(format === 'lines' ? entry : await encoded(entry, encoder, copy), nowMs),
-        )
+        const done: EncodedEntry = format === 'lines' ? entry : await encoded(entry, encoder, copy)
+        const { key, value, isUnplaced } = done
+        const place = () =>
+          importedRecord(isUnplaced ? { ...done, partition: copy.place(key.bytes!) } : done, nowMs)
+        if (held.isEmpty && !isUnplaced) records.push(place())
+        else
+          pushAll(records, held.add(place, (key.bytes?.length ?? 0) + (value.bytes?.length ?? 0)))
       }
+      if (isLast && entries === undefined) pushAll(records, held.release())
       return { records, notices: notices.splice(0), hasMore: entries !== undefined }
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
@@ -169,14 +179,18 @@ async function encoded(
   entry: FileRecord,
   encoder: TopicEncoder,
   copy: TopicCopy,
-): Promise<FileRecord> {
+): Promise<EncodedEntry> {
   await (entry.source ? copy : encoder).prepare(entry)
   try {
-    const { key, value, headers, partition } = entry.source
+    const { key, value, headers, partition, isUnplaced } = entry.source
       ? copy.convert(entry)
-      : { ...encoder.encode(entry, entry.isText), partition: entry.partition }
+      : {
+          ...encoder.encode(entry, entry.isText),
+          partition: entry.partition,
+          isUnplaced: undefined,
+        }
     const field = (bytes: Uint8Array | null) => ({ bytes, json: undefined, isDecoded: false })
-    return { ...entry, key: field(key), value: field(value), headers, partition }
+    return { ...entry, key: field(key), value: field(value), headers, partition, isUnplaced }
   } catch (error) {
     if (!(error instanceof EncodingError || error instanceof CopyError)) throw error
     throw new ImportFormatError(error.message, entry.line)

@@ -5,7 +5,7 @@ import type { RecordHeader } from '../../../protocol/records/index.ts'
 import type { DumpSource, ParsedField } from '../../client/records/record-json.ts'
 import { type Part, subjectOf } from '../registry/serde/schema-choice.ts'
 import { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
-import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
+import { idPrefix, schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
 
 export interface CopiedRecord extends Readonly<Record<Part, ParsedField>> {
   readonly headers: readonly RecordHeader[]
@@ -87,6 +87,13 @@ export function unnamedSchemaProblem(part: Part): string {
 export function sourceKeyIdOf(record: CopiedRecord): SchemaKey | undefined {
   const hasHeader = schemaHeader(record.headers, 'key') !== undefined
   return hasHeader ? undefined : sourceSchemaOf(record, 'key')?.key
+}
+
+/** Returns a key that was encoded for the target, with the schema ID that it had in its source. */
+export function keyInSource(key: Uint8Array, id: SchemaKey | undefined): Uint8Array {
+  if (typeof id !== 'number') return key
+  const prefix = idPrefix(id)
+  return Buffer.concat([prefix, key.subarray(prefix.length)])
 }
 
 export interface Move {

@@ -4,6 +4,7 @@
 import { isError } from '../../../base/built-in-types.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { type Partitioner, partitionOfKey } from '../../client/producer/partitioner.ts'
 import type { ParsedField } from '../../client/records/record-json.ts'
 import { SCHEMAS_TOPIC } from '../registry/serde/schema-evidence.ts'
 import type { CopyRegistry } from '../registry/serde/fingerprints.ts'
@@ -13,7 +14,8 @@ import { idPrefix, prefixLength, SCHEMA_HEADERS } from '../registry/serde/wire.t
 import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
 import { type CopiedRecord, type Move, partitionOfCopy, sourceKeyIdOf } from './copies.ts'
 import { fingerprintIn, idOfLong, sourceSchemaOf, subjectsOfCopy } from './copies.ts'
-import { UnnamedSchemas, unnamedSchemaProblem } from './copies.ts'
+import { keyInSource, UnnamedSchemas, unnamedSchemaProblem } from './copies.ts'
+import { KeyHashes, NO_HASH_FITS } from './key-hashes.ts'
 
 interface CopyTarget {
   readonly cluster: string | null
@@ -45,6 +47,8 @@ export interface TopicCopyOptions {
   readonly isRaw?: boolean
   /** Says how to name a registry. */
   readonly registryAdvice: string
+  /** The hash for keys that move, if it is declared or a first reading has proven it. */
+  readonly partitioner?: Partitioner | undefined
   /** Called once, with the reason why records do not keep their partitions. */
   readonly onMove?: ((notice: string) => void) | undefined
 }
@@ -55,12 +59,17 @@ export interface Copy {
   readonly headers: readonly RecordHeader[]
   /** Null if the producer chooses it. */
   readonly partition: number | null
+  /** Set if several hashes still fit, so that the partition must come from `place`. */
+  readonly isUnplaced?: true
 }
 
 /** A record would not mean in the target what it meant in its source. */
 export class CopyError extends Error {
   override readonly name = 'CopyError'
 }
+
+/** The source's partitions contradict every hash, or the hash of the records already placed. */
+export class HashError extends CopyError {}
 
 /** A dump has few schemas, but its lines can name anything. */
 const MAX_SCHEMAS = 1000
@@ -75,7 +84,11 @@ export class TopicCopy {
   readonly #schemas = new Map<string, SchemaKey | CopyError>()
   /** The result of `claimOf` for each ID with which a possible long starts. */
   readonly #claims = new Map<string, (bytes: Uint8Array) => boolean>()
-  #hasMoved = false
+  readonly #hashes = new KeyHashes()
+  /** The hash of the records that have been placed. */
+  #chosen: Partitioner | undefined
+  /** The latest move of a record with a key. */
+  #move: Move | undefined
 
   constructor(options: TopicCopyOptions) {
     this.#options = options
@@ -84,6 +97,34 @@ export class TopicCopy {
   /** Whether `prepare` has been called for any record. */
   get isUsed(): boolean {
     return this.#target !== undefined
+  }
+
+  /** The best hash for the keys that have moved so far. */
+  get partitioner(): Partitioner | undefined {
+    return this.#options.partitioner ?? this.#hashes.fitting[0]
+  }
+
+  /** Whether more records could change `partitioner`. One partition fits every hash. */
+  get awaitsEvidence(): boolean {
+    return this.#hashes.fitting.length > 1 && this.#move?.sourcePartitions !== 1
+  }
+
+  /** Returns the partition of a key that moves. The first call settles the hash. */
+  place(key: Uint8Array): number {
+    const { sourcePartitions, partitions } = this.#move!
+    if (this.#chosen === undefined) {
+      this.#chosen = this.partitioner
+      const { topic, onMove } = this.#options
+      const reason =
+        sourcePartitions === partitions
+          ? 'The keys get another schema ID'
+          : `The source and ${topic} have ${sourcePartitions} and ${partitions} partitions`
+      onMove?.(
+        `${reason}, so records are partitioned by key with ${this.#chosen}. To choose the hash, ` +
+          "run 'samsa produce' with --partitioner.",
+      )
+    }
+    return partitionOfKey(key, partitions, this.#chosen)
   }
 
   /** Makes the lookups for `convert`. Returns undefined if the record needs none. */
@@ -104,7 +145,13 @@ export class TopicCopy {
     try {
       const encoded = this.#options.encoder.encode({ key, value, headers })
       const partition = this.#partitionOf(record, encoded.key, target)
-      return { key: encoded.key, value: encoded.value, headers: encoded.headers, partition }
+      const copy = {
+        key: encoded.key,
+        value: encoded.value,
+        headers: encoded.headers,
+        partition: partition ?? null,
+      }
+      return partition === undefined ? { ...copy, isUnplaced: true } : copy
     } catch (error) {
       throw error instanceof EncodingError ? new CopyError(error.message) : error
     }
@@ -240,21 +287,38 @@ export class TopicCopy {
     }
   }
 
-  #partitionOf(record: CopiedRecord, key: Uint8Array | null, target: CopyTarget): number | null {
+  /** Returns undefined if the key moves and several hashes still fit. */
+  #partitionOf(
+    record: CopiedRecord,
+    key: Uint8Array | null,
+    target: CopyTarget,
+  ): number | null | undefined {
     const { partition = null, source } = record
     if (partition === null) return null
     const { partitions } = target
     const move = { sourcePartitions: source!.partitions, partitions, key: changeOf(record, key) }
-    const chosen = partitionOfCopy(partition, move)
-    if (chosen !== null || this.#hasMoved) return chosen
-    this.#hasMoved = true
-    const { topic, onMove } = this.#options
-    const reason =
-      move.sourcePartitions === partitions
-        ? 'The keys get another schema ID'
-        : `The source and ${topic} have ${move.sourcePartitions} and ${partitions} partitions`
-    onMove?.(`${reason}, so records are partitioned by key.`)
-    return null
+    const kept = partitionOfCopy(partition, move)
+    if (kept !== null) return kept
+    this.#move = move
+    if (this.#options.partitioner !== undefined) return this.place(key!)
+    const { bytes, isDecoded } = record.key
+    this.#hashes.add(
+      isDecoded ? keyInSource(key!, sourceKeyIdOf(record)) : bytes!,
+      partition,
+      move.sourcePartitions,
+    )
+    const { fitting } = this.#hashes
+    if (fitting.length === 0) {
+      throw new HashError(
+        `${NO_HASH_FITS}. Run 'samsa produce' with --partitioner and the hash that your producers use.`,
+      )
+    }
+    if (this.#chosen === undefined) return fitting.length === 1 ? this.place(key!) : undefined
+    if (fitting.includes(this.#chosen)) return this.place(key!)
+    throw new HashError(
+      `The key shows that the source uses ${fitting[0]}, but the earlier keys also fit ${this.#chosen} ` +
+        `and were partitioned with it. Copy into an empty topic with 'samsa produce' and --partitioner ${fitting[0]}.`,
+    )
   }
 }
 

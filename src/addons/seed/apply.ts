@@ -83,8 +83,8 @@ export async function applySeed(
   // Schemas come first, because the registry may reject one that has changed.
   const schemas = await registerSchemas(options.registry!, seed, options)
   if (seed.schemas.length > 0) setSchemaIds(seed, schemas.ids)
-  // A reload must not delete topics for a seed whose offsets are then rejected.
-  if (options.beforeTopics && seed.offsets.length > 0) placeCopies(seed)
+  // A reload must not delete topics for a seed whose copies are then rejected.
+  if (options.beforeTopics) placeCopies(seed)
   await options.beforeTopics?.()
   seed = await placeCopiesIn(client, seed)
   const created = await createMissingTopics(client, seed.topics, options)

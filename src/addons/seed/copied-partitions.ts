@@ -7,9 +7,10 @@ import { errors } from '../../../protocol/errors.ts'
 import { finishAll } from '../../client/admin/topic-batches.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import type { Client } from '../../client/client.ts'
-import { partitionOfKey } from '../../client/producer/partitioner.ts'
+import { type Partitioner, partitionOfKey } from '../../client/producer/partitioner.ts'
 import { TimeMerge } from '../../client/readers/time-merge.ts'
-import { type Move, partitionOfCopy } from '../record-files/copies.ts'
+import { keyInSource, type Move, partitionOfCopy } from '../record-files/copies.ts'
+import { KeyHashes, NO_HASH_FITS } from '../record-files/key-hashes.ts'
 import { schemaKeyOf } from '../registry/serde/wire.ts'
 import { splitByPartition } from './partitioning.ts'
 import type { Seed, SeedOffsets, SeedRecord, SeedTopic } from './seed.ts'
@@ -49,7 +50,7 @@ export async function placeCopiesIn(client: Client, seed: Seed): Promise<Seed> {
 
 /**
  * Returns the seed with the records and offsets that fit the partition counts after seeding. Throws
- * StartFailure if a group could not resume at the same records.
+ * StartFailure if a group could not resume at the same records, or if no hash fits the keys.
  */
 export function placeCopies(seed: Seed, existing?: ReadonlyMap<string, ExistingTopic>): Seed {
   const byTopic = Map.groupBy(seed.offsets, ({ topic }) => topic.name)
@@ -62,7 +63,14 @@ export function placeCopies(seed: Seed, existing?: ReadonlyMap<string, ExistingT
     const isResized = (topic.sourcePartitions ?? count) !== count
     if (topic.data === undefined || !(isResized || topic.data.records.some(moves))) return topic
     const offsets = byTopic.get(topic.name) ?? []
-    const result = movedTopic(topic, count, offsets)
+    const partitioner = topic.partitioner ?? provenHash(topic.data.records, count)
+    if (partitioner === undefined && !isUsed) {
+      throw new StartFailure(
+        `Cannot seed topic ${topic.name}, whose records must move to other partitions. ${NO_HASH_FITS}. ` +
+          "In seed.yaml, set the topic's partitioner to the hash that your producers use.",
+      )
+    }
+    const result = movedTopic({ ...topic, partitioner }, count, offsets)
     for (const each of offsets) {
       const followed = result.positions.get(each.group)
       // A topic that keeps its own records must not fail the seed.
@@ -74,6 +82,20 @@ export function placeCopies(seed: Seed, existing?: ReadonlyMap<string, ExistingT
     return result.topic
   })
   return { ...seed, topics, offsets: seed.offsets.map((each) => placed.get(each) ?? each) }
+}
+
+/** Returns the hash that explains where the keys that move were in their source, if any does. */
+function provenHash(records: readonly SeedRecord[], count: number): Partitioner | undefined {
+  const hashes = new KeyHashes()
+  for (const record of records) {
+    const { key, keySchema, origin, partition } = record
+    if (partition === null || partitionOf(record, count) !== null) continue
+    const { keyId, partitions } = origin!
+    if (keySchema === undefined) hashes.add(key!, partition, partitions)
+    // Without its ID, the bytes that an encoded key had in the source are unknown.
+    else if (typeof keyId === 'number') hashes.add(keyInSource(key!, keyId), partition, partitions)
+  }
+  return hashes.fitting[0]
 }
 
 /** Returns null if the record's key decides. */

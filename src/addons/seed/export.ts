@@ -8,12 +8,8 @@ import type { ConsumedRecord } from '../../client/readers/consume.ts'
 import { hasCode, KafkaError } from '../../client/errors.ts'
 import { committedOffsets, type GroupOffsets } from '../../client/admin/group-offsets.ts'
 import type { DescribedConfigs } from '../../client/admin/configs.ts'
-import {
-  type Partitioner,
-  PARTITIONERS,
-  partitionOfKey,
-} from '../../client/producer/partitioner.ts'
 import type { RangeReader } from '../../client/readers/range-reader.ts'
+import { KeyHashes } from '../record-files/key-hashes.ts'
 import { finishAll, topicBatches } from '../../client/admin/topic-batches.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -75,10 +71,10 @@ export async function exportSeed(client: Client, options: ExportOptions): Promis
       if (!hasSubject[part]) withoutSubject.push([name, part])
     }
     const positions = ranges.map((range) => positionsIn(range, committed))
-    const partitioners = new Set(PARTITIONERS)
+    const partitioners = new KeyHashes()
     const topic = { name, config, ranges, reader, hasSubject, positions, partitioners }
     const records = await writeRecords(topic, { ...options, client, files, schemas })
-    const [partitioner = 'murmur2'] = partitioners
+    const [partitioner = 'murmur2'] = partitioners.fitting
     const source = { ...(cluster !== null && { cluster }), partitions: ranges.length }
     topics.set(name, {
       partitions: ranges.length,
@@ -153,8 +149,7 @@ interface SourceTopic {
   readonly hasSubject: Readonly<Record<'key' | 'value', boolean>>
   /** The groups' positions in each partition. */
   readonly positions: readonly (readonly GroupPosition[])[]
-  /** The hashes that explain the partitions of all keys so far. */
-  readonly partitioners: Set<Partitioner>
+  readonly partitioners: KeyHashes
 }
 
 interface RunningExport extends Pick<ExportOptions, 'warn' | 'isRaw'> {
@@ -188,11 +183,8 @@ async function writeRecords(
       const topic = { name, hasSubject, undecoded }
       files.addLines(name, await recordLines(topic, records, schemas, hasLongs))
       advance(positions[range.partition]!, records)
-      for (const hash of partitioners) {
-        const fits = ({ key }: ConsumedRecord) =>
-          key === null || partitionOfKey(key, ranges.length, hash) === range.partition
-        if (!records.every(fits)) partitioners.delete(hash)
-      }
+      for (const { key } of records)
+        if (key !== null) partitioners.add(key, range.partition, ranges.length)
       count += records.length
       keyless += read.length - records.length
     }

@@ -31,6 +31,7 @@ import { checkKey, withFixedKey } from './fixed-key.ts'
 import { generatedRecords, readKeys } from './generated-input.ts'
 import { lineRecords } from './line-input.ts'
 import { generatedPreview, previewContext, withTimestampCheck } from './old-timestamps.ts'
+import { withPlacedCopies } from './placed-copies.ts'
 import { type InputRecord, Sender } from './sender.ts'
 import { topicLimitsOf } from './topic-limits.ts'
 
@@ -78,7 +79,7 @@ export const produceDeclaration = {
       value: 'HASH',
       doc:
         'Map keys to partitions with murmur2 (Java, KafkaJS), crc32 (librdkafka, kcat) or fnv1a ' +
-        '(Sarama) (default: murmur2)',
+        "(Sarama) (default: the hash that a dump's keys prove, or murmur2)",
     },
     compression: {
       type: 'string',
@@ -168,20 +169,8 @@ export async function produce(context: CommandContext, words: readonly string[])
           generatedRecords(context, generation, writers, keys),
           generatedPreview(generation),
         )
-      const reading = { encoders, lookUpSizeLimit, outcome }
-      const copying = { topic, encoders, isRaw: options.raw }
-      const read = (from: CommandContext, deferred = new DeferredStop(from)): Batches => {
-        const onMove = (text: string) => options.partition ?? from.error(notice(text))
-        const how = { ...reading, copy: topicCopyOf(client, { ...copying, onMove }) }
-        return form
-          ? fileRecords(from, form, { ...how, stop: deferred })
-          : lineRecords(from, options, how)
-      }
-      if (form || options.json) {
-        const lookUpPartitions = async () => (await lookUpLimits()).partitions
-        const copy = topicCopyOf(client, { ...copying, lookUpPartitions })
-        await checkFile(context, form, { ...reading, copy, lookUpLimits, applyOptions })
-      }
+      const reading = { encoders, lookUpSizeLimit, lookUpLimits, applyOptions, outcome }
+      const read = await checkedReader(context, client, { topic, options, form, reading })
       const again = previewContext(context)
       if (form || !context.isInteractive) return send(read(context, stop), again && read(again))
       context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)
@@ -189,6 +178,37 @@ export async function produce(context: CommandContext, words: readonly string[])
     },
   )
   return stop.signal === undefined ? exitCode : exitForSignal(context, stop.signal)
+}
+
+interface Input {
+  readonly topic: string
+  readonly options: Options
+  readonly form: RecordForm | undefined
+  readonly reading: Omit<Parameters<typeof checkFile>[2], 'copy'>
+}
+
+/** Checks the input if it is a file, and returns a function that reads its records. */
+async function checkedReader(context: CommandContext, client: Client, input: Input) {
+  const { topic, options, form, reading } = input
+  const isDeclared = (options.partitioner ?? options.partition) !== undefined
+  const partitioner = isDeclared ? partitionerOf(options.partitioner) : undefined
+  const copying = { topic, encoders: reading.encoders, isRaw: options.raw, partitioner }
+  const hasRecords = form !== undefined || options.json
+  if (hasRecords) {
+    const lookUpPartitions = async () => (await reading.lookUpLimits()).partitions
+    const copy = topicCopyOf(client, { ...copying, lookUpPartitions })
+    await checkFile(context, form, { ...reading, copy })
+    if (copy.isUsed) copying.partitioner = copy.partitioner
+  }
+  return (from: CommandContext, stop = new DeferredStop(from)): Batches => {
+    const onMove = (text: string) => options.partition ?? from.error(notice(text))
+    const copy = topicCopyOf(client, { ...copying, onMove })
+    const batches = form
+      ? fileRecords(from, form, { ...reading, copy, stop })
+      : lineRecords(from, options, { ...reading, copy })
+    const isSettled = copying.partitioner !== undefined || !hasRecords
+    return isSettled ? batches : withPlacedCopies(batches, copy, from.clock)
+  }
 }
 
 function checkKeyOptions(options: Options): void {

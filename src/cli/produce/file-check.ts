@@ -18,10 +18,14 @@ const PROGRESS_INTERVAL_MS = 2000
 /** JSON has no other way to write a zero byte, a schema ID header or a decoded part. */
 const SIGNS_OF_SCHEMA = /\\u0000|"base64"|Schema"|_schema_id"/
 
+const SOURCE_PARTITIONS = /"partitions"\s*:\s*(\d+)/g
+
 /** Searching a line costs a fraction of parsing it. */
-function mayCopySchema(line: Uint8Array): boolean {
+function mayChange(line: Uint8Array, partitions: number): boolean {
   const text = asBuffer(line).toString('latin1')
-  return SIGNS_OF_SCHEMA.test(text) && text.includes('"source"')
+  if (!text.includes('"source"')) return false
+  const differs = (match: RegExpExecArray) => Number(match[1]) !== partitions
+  return SIGNS_OF_SCHEMA.test(text) || [...text.matchAll(SOURCE_PARTITIONS)].some(differs)
 }
 
 interface CheckOptions extends Pick<FileInputOptions, 'encoders' | 'copy' | 'lookUpSizeLimit'> {
@@ -33,7 +37,7 @@ interface CheckOptions extends Pick<FileInputOptions, 'encoders' | 'copy' | 'loo
 /**
  * Rejects with StartFailure at the first record that could not be sent. Does nothing unless
  * standard input is a file. `form` is undefined for --json, whose lines are checked only if they
- * name their source and may have a schema.
+ * name their source and may have a schema or move.
  */
 export async function checkFile(
   context: CommandContext,
@@ -49,7 +53,9 @@ export async function checkFile(
   const stop = new DeferredStop(preview)
   const batches = form
     ? fileRecords(preview, form, { ...options, stop, maxOmittedBytes })
-    : lineRecords(preview, { json: true, 'key-separator': undefined }, options, mayCopySchema)
+    : lineRecords(preview, { json: true, 'key-separator': undefined }, options, (line) =>
+        mayChange(line, limits.partitions),
+      )
   const { clock } = context
   let count = 0
   let progressAt = clock.monotonic() + PROGRESS_INTERVAL_MS

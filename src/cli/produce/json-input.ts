@@ -80,8 +80,9 @@ export function encodedRecord(record: CopiedRecord, encoding: Encoding): ReadRec
 function copiedRecord(record: CopiedRecord, { copy, timestamp }: Encoding): ReadRecord['record'] {
   const convert = (): ProducerRecord | CopyError => {
     try {
-      const { key, value, headers, partition } = copy.convert(record)
-      return { partition, timestamp, key, value, headers }
+      const { key, value, headers, partition, isUnplaced } = copy.convert(record)
+      const converted = { partition, timestamp, key, value, headers }
+      return isUnplaced ? Object.assign(converted, { isUnplaced }) : converted
     } catch (error) {
       if (error instanceof CopyError) return error
       throw error

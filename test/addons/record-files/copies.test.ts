@@ -5,7 +5,7 @@ import { parse } from 'yaml'
 import { seededRandom } from '../../../base/random.ts'
 import { committedOffsets } from '../../../src/client/admin/group-offsets.ts'
 import { produce } from '../../../src/client/index.ts'
-import { partitionOfKey } from '../../../src/client/producer/partitioner.ts'
+import { PARTITIONERS, partitionOfKey } from '../../../src/client/producer/partitioner.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
 import { seedsOf } from '../../support/seeds.ts'
@@ -73,7 +73,7 @@ describe.each(ROUTES)('a copy by %s', (route) => {
     const copies = await target.records('copy').catch(() => [])
     if (!isRefused) assert.equal(copies.length, plan.records.length)
     else if (route !== 'pipe') assert.equal(copies.length, 0)
-    await checkCopies(target, plan, copies)
+    await checkCopies(target, plan, copies, await expectedHash(source, plan))
     if (route === 'export') await checkGroup(source, target, copies)
   })
 })
@@ -103,7 +103,7 @@ function planOf(seed: number, route: (typeof ROUTES)[number]) {
     records,
     used,
     hasHeaders: below(4) === 0,
-    partitioner: route === 'console' ? 'murmur2' : choose('murmur2', 'murmur2', 'crc32'),
+    partitioner: choose(...PARTITIONERS),
     targetPartitions: choose(partitions, 1 + below(6)),
     isSameCluster: below(5) === 0,
     sourcePadding: below(3),
@@ -112,6 +112,7 @@ function planOf(seed: number, route: (typeof ROUTES)[number]) {
     dump: choose('bytes', 'bytes', 'bytes', 'decoded', 'unnamed'),
     knowsRegistry: below(6) > 0,
     isPrecreated: below(2) === 0,
+    isDeclared: route !== 'console' && below(4) === 0,
   } as const
 }
 type Plan = ReturnType<typeof planOf>
@@ -182,7 +183,8 @@ async function byCommand(source: Cluster, target: Cluster, plan: Plan, isFile: b
   await target.samsa(`topics create copy --partitions ${plan.targetPartitions}`)
   const registry = plan.knowsRegistry ? `--schema-registry ${target.url}` : ''
   const form = plan.isPrecreated ? '--json' : '--format records'
-  const line = `produce copy ${form} --partitioner ${plan.partitioner} ${registry}`
+  const declared = plan.isDeclared ? `--partitioner ${plan.partitioner}` : ''
+  const line = `produce copy ${form} ${declared} ${registry}`
   const { code, error } = await target.samsa(line, await dumpOf(source, plan), { isFile })
   return code === 0 ? undefined : error
 }
@@ -194,7 +196,8 @@ async function bySeed(target: Cluster, plan: Plan, fs, topic: object, more = {})
   const partitions = plan.isPrecreated
     ? Math.min(plan.partitions, plan.targetPartitions)
     : plan.targetPartitions
-  const manifest = { ...more, topics: { copy: { ...topic, partitions } } }
+  const declared = plan.isDeclared && { partitioner: plan.partitioner }
+  const manifest = { ...more, topics: { copy: { ...topic, ...declared, partitions } } }
   writeFile(fs, '/seed/seed.yaml', Buffer.from(JSON.stringify(manifest)))
   const { code, error } = await target.samsa(`seed /seed --schema-registry ${target.url}`, '', {
     fs,
@@ -229,11 +232,8 @@ const COPY: Record<
       0,
     )
     const { topics, schemas, groups } = parse(readFile(fs, '/seed/seed.yaml')!.toString())
-    // With few keys, both hashes can explain the source's partitions.
-    const { partitioner = plan.partitioner } = topics.orders
-    assert(partitioner === plan.partitioner || plan.key === null)
     const copied = { resumed: { offsets: { copy: groups.billing.offsets.orders } } }
-    return bySeed(target, plan, fs, { ...topics.orders, partitioner }, { schemas, groups: copied })
+    return bySeed(target, plan, fs, topics.orders, { schemas, groups: copied })
   },
   async 'seeded dump'(source, target, plan) {
     const { fs, addFile } = fakeContext()
@@ -249,14 +249,19 @@ const COPY: Record<
       addFile(`/seed/${name}`, schema)
       ;(schemas[subjectOf(name)] ??= []).push({ file: name, type, references })
     }
-    return bySeed(
-      target,
-      plan,
-      fs,
-      { records: 'dump.jsonl', partitioner: plan.partitioner },
-      { schemas },
-    )
+    return bySeed(target, plan, fs, { records: 'dump.jsonl' }, { schemas })
   },
+}
+
+/** With few keys or one partition, several hashes explain the source. */
+async function expectedHash(source: Cluster, { isDeclared, partitioner, partitions }: Plan) {
+  if (isDeclared) return partitioner
+  const records = await source.records('orders')
+  return PARTITIONERS.find((hash) =>
+    records.every(
+      ({ key, partition }) => !key || partitionOfKey(key, partitions, hash) === partition,
+    ),
+  )
 }
 
 /** Compares each copy with what a producer would write for its original in the target. */
@@ -264,6 +269,7 @@ async function checkCopies(
   target: Cluster,
   plan: Plan,
   copies: Awaited<ReturnType<Cluster['records']>>,
+  hash: Plan['partitioner'] | undefined,
 ) {
   const ids: Ids = {}
   for (const name of plan.used) {
@@ -278,8 +284,9 @@ async function checkCopies(
     assert.deepEqual(value, serialized(original.value, original.number, ids).bytes)
     const key = serialized(plan.key, original.keyNumber, ids).bytes
     assert.deepEqual(copy.key && Buffer.from(copy.key), key)
-    if (key)
-      assert.equal(copy.partition, partitionOfKey(key, plan.targetPartitions, plan.partitioner))
+    // A pipe that stops early has seen only some of the keys.
+    if (key && copies.length < plan.records.length) continue
+    if (key) assert.equal(copy.partition, partitionOfKey(key, plan.targetPartitions, hash))
     else if (!isResized) assert.equal(copy.partition, original.partition)
     const previous = copies.slice(0, i).findLast((each) => key?.equals(each.key!))
     assert(previous === undefined || previous.timestamp < copy.timestamp)
@@ -439,7 +446,9 @@ test('a seed is refused if moved records leave a group without an exact offset',
   const { fs, addFile } = fakeContext()
   const seed = (b: unknown) => {
     const records = [0, 1].map((partition) => ({ partition, key: `k${partition}`, value: 'v' }))
-    const topics = { t: { partitions: 1, source: { partitions: 2 }, records } }
+    const topics = {
+      t: { partitions: 1, partitioner: 'murmur2', source: { partitions: 2 }, records },
+    }
     const groups = { a: { offsets: { t: { 0: 1, 1: 0 } } }, b: { offsets: { t: b } } }
     addFile('/seed/seed.yaml', JSON.stringify({ topics, groups }))
     return samsa('seed /seed', '', { fs })
