@@ -51,6 +51,7 @@ export async function planStart(
   const sources = { options, propertiesFile: parsed.operands[0], project }
   const load = (overrides?: SecureOverrides) => configurationOf(context, sources, overrides)
   const port = options.port ?? project?.options.port
+  if (project && options.secure) await checkSecretsDirectory(context, project)
   const secure = options.secure ? await secureSetup(context, { ...options, port }, load) : undefined
   const config = secure?.config ?? load()
   const directory = project ? join(project.folder, DATA_DIRECTORY) : config.logDirectories[0]!
@@ -60,6 +61,13 @@ export async function planStart(
   if (options['mqtt-port'] === undefined) return plan
   const { routesOf } = await import('../shared/servers/mqtt-routes.ts')
   return { ...plan, routes: routesOf(context, options).map(({ text }) => text) }
+}
+
+/** `--secure` keeps its secrets next to the data directory, and writes them before other checks. */
+async function checkSecretsDirectory(context: CommandContext, { folder, options }: ProjectFile) {
+  const { rejectEscapingLinks } = await import('../shared/project-limits.ts')
+  const data = options['data-dir'] ?? join(folder, DATA_DIRECTORY)
+  rejectEscapingLinks(context, folder, `${data}-secure`)
 }
 
 async function checkProject(context: CommandContext, plan: StartPlan, project: ProjectFile) {

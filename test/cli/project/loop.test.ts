@@ -144,6 +144,15 @@ fullTest('reset deletes nothing while the broker uses another data directory', a
   expect((await status()).pid).toBe(pid)
 })
 
+fullTest('--secure writes no secrets through a link that leaves the project', async () => {
+  const { root, run } = await repository({ 'app/samsa.yaml': 'port: 0', 'outside/mine': '' })
+  fs.symlinkSync('../outside', path.join(root, 'app/samsa-data-secure'))
+  // The missing seed ends the start before it opens a port.
+  const { error } = await run('start --secure --seed missing', { folder: 'app' })
+  expect(fs.readdirSync(path.join(root, 'outside'))).toEqual(['mine'])
+  expect(error).toContain('samsa-data-secure is a link')
+})
+
 fullTest('restart waits for a broker that is still starting', async () => {
   const { root, write, ok, status } = await repository({ 'samsa.yaml': FREE_PORTS, ...PAYMENTS })
   await ok('start --detach')
