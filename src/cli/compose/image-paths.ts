@@ -58,6 +58,7 @@ export const IMAGE_FILES = [
   ...wordsOf('consumer kraft/server producer server server-1 server-2 zookeeper').map(
     (name) => `${PACKAGE_FOLDER}/config/${name}.properties`,
   ),
+  `${PACKAGE_FOLDER}/config/samsa.schema.json`,
 ]
 
 /** The programs of Debian's minimal system that scripts use. */

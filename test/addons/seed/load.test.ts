@@ -155,7 +155,7 @@ test.each<[string, Files, string]>([
   ],
   ['users:\n  alice: |secret', {}, 'Invalid YAML: unexpected text. Put quotes around values'],
   ['users:\n  alice: "\\xsecret"', {}, 'Invalid YAML: invalid escape sequence. Use single quotes'],
-  ['users:\n  alice: !env PASSWORD', {}, 'seed.yaml:2: Invalid YAML: a seed cannot contain tags'],
+  ['users:\n  alice: !env PASSWORD', {}, 'seed.yaml:2: Invalid YAML: the file cannot contain tags'],
   ['users:\n  alice:', {}, 'seed.yaml:2: users.alice: The value is missing.'],
 ])('names the place of an error (%#)', async (manifest, files, message) => {
   await expect(load({ 'seed.yaml': manifest, ...files })).rejects.toThrow(message)
