@@ -161,6 +161,7 @@ function importCopy(
       const { length: partitions } = (await client.topic(topic)).partitions
       return copyTargetOf(client, partitions)
     },
+    partitionerOption: "'samsa produce' and its option --partitioner",
     registryAdvice: NO_REGISTRY,
     onMove: (notice) => notices.push(notice),
   })

@@ -47,6 +47,8 @@ export interface TopicCopyOptions {
   readonly isRaw?: boolean
   /** Says how to name a registry. */
   readonly registryAdvice: string
+  /** Names the option that declares the hash, for messages. */
+  readonly partitionerOption: string
   /** The hash for keys that move, if it is declared or a first reading has proven it. */
   readonly partitioner?: Partitioner | undefined
   /** Called once, with the reason why records do not keep their partitions. */
@@ -121,7 +123,7 @@ export class TopicCopy {
           : `The source and ${topic} have ${sourcePartitions} and ${partitions} partitions`
       onMove?.(
         `${reason}, so records are partitioned by key with ${this.#chosen}. To choose the hash, ` +
-          "run 'samsa produce' with --partitioner.",
+          `use ${this.#options.partitionerOption}.`,
       )
     }
     return partitionOfKey(key, partitions, this.#chosen)
@@ -190,14 +192,7 @@ export class TopicCopy {
     const found = await registry!
       .find({ key, fingerprint: fingerprint!, subjects })
       .catch((error: Error) => lookupError(part, error))
-    return (
-      found ??
-      new CopyError(
-        `The registry does not have the schema of the ${part}, which is schema ${key} in the ` +
-          "source. Register it with 'samsa schemas', or copy the topic and its schemas with " +
-          "'samsa export' and 'samsa seed'.",
-      )
-    )
+    return found ?? missingSchemaError(part, key, subjects)
   }
 
   /** Identifies the part's schema in `#schemas`. Returns undefined if it is not to be looked up. */
@@ -310,16 +305,36 @@ export class TopicCopy {
     const { fitting } = this.#hashes
     if (fitting.length === 0) {
       throw new HashError(
-        `${NO_HASH_FITS}. Run 'samsa produce' with --partitioner and the hash that your producers use.`,
+        `${NO_HASH_FITS}. Use ${this.#options.partitionerOption} to name the hash that your producers use.`,
       )
     }
     if (this.#chosen === undefined) return fitting.length === 1 ? this.place(key!) : undefined
     if (fitting.includes(this.#chosen)) return this.place(key!)
     throw new HashError(
       `The key shows that the source uses ${fitting[0]}, but the earlier keys also fit ${this.#chosen} ` +
-        `and were partitioned with it. Copy into an empty topic with 'samsa produce' and --partitioner ${fitting[0]}.`,
+        `and were partitioned with it. Copy into an empty topic with ${this.#options.partitionerOption} ${fitting[0]}.`,
     )
   }
+}
+
+function missingSchemaError(
+  part: Part,
+  key: SchemaKey | undefined,
+  subjects: readonly string[],
+): CopyError {
+  const [own, named] = subjects
+  // A dump can name any topic, and the user pastes these commands into a shell.
+  const original = /^[\w.-]+$/.test(named!) ? named : 'SUBJECT'
+  return new CopyError(
+    `The registry does not have the schema of the ${part}, which is schema ${key} in the ` +
+      `source. Find its version N, and register it as ${own}. SOURCE and TARGET are the URLs ` +
+      'of the registries:\n' +
+      `  samsa schemas versions ${original} --schema-registry SOURCE\n` +
+      `  samsa schemas show ${original} --version N --schema-registry SOURCE > schema.avsc\n` +
+      `  samsa schemas register ${own} --schema schema.avsc --schema-registry TARGET\n` +
+      'For Protobuf or JSON Schema, name the file schema.proto or schema.json. ' +
+      "If the schema has references, copy the topic with 'samsa export' and 'samsa seed'.",
+  )
 }
 
 function lookupError(part: Part, { message }: Error): CopyError {

@@ -30,6 +30,8 @@ export class SchemaExport {
   readonly #unknownIds = new Set<string>()
   /** The seed's version for each pair of source version and subject. */
   readonly #seedVersions = new Map<string, number>()
+  /** The highest version in the seed that a record or a reference uses, for each subject. */
+  readonly #lastUsed = new Map<string, number>()
   /** Whether the JSON that was decoded last lacks a part of its record. */
   #isLossy = false
 
@@ -109,6 +111,7 @@ export class SchemaExport {
     const { id } = await this.#registry.schema(schemaKeyOf(bytes, header)!, subject)
     const version = this.#subjects.get(subject)!.findIndex((each) => each.id === id) + 1
     if (version === 0) return undefined
+    this.#use(subject, version)
     const keyId = isKey && header === undefined ? id : undefined
     return stillEncoded(bytes, header, { subject, version, id: keyId })
   }
@@ -117,7 +120,7 @@ export class SchemaExport {
   async write(files: ExportedFiles): Promise<Map<string, object>> {
     const section = new Map<string, object>()
     for (const subject of [...this.#subjects.keys()].sort()) {
-      const all = this.#subjects.get(subject)!
+      const all = await this.#versionsToWrite(subject)
       const versions = all.map(({ schema, references }, i) => ({
         file: files.add('schemas', `${subject}.v${i + 1}`, EXTENSIONS[schema.type], textOf(schema)),
         type: schema.type,
@@ -144,25 +147,36 @@ export class SchemaExport {
     this.#subjects.set(subject, versions)
     for (const { id, version } of all)
       this.#seedVersions.set(`${version} ${subject}`, versions.findIndex((v) => v.id === id) + 1)
-    await this.#warnOfDeleted(subject, versions)
     for (const { references } of versions) {
-      for (const reference of references) await this.#include(reference.subject)
+      for (const { subject: other, version } of references) {
+        await this.#include(other)
+        this.#use(other, this.#seedVersions.get(`${version} ${other}`) ?? 0)
+      }
     }
     return versions
   }
 
-  async #warnOfDeleted(subject: string, versions: readonly SubjectVersion[]): Promise<void> {
+  #use(subject: string, version: number): void {
+    this.#lastUsed.set(subject, Math.max(version, this.#lastUsed.get(subject) ?? 0))
+  }
+
+  /** Omits unused soft-deleted versions only at the end, because records already name versions. */
+  async #versionsToWrite(subject: string): Promise<readonly SubjectVersion[]> {
     const live = await this.#registry.versions(subject).catch((error: RegistryError): number[] => {
       if (error.status !== 404) throw error
       return []
     })
+    const all = this.#subjects.get(subject)!
+    const lastLive = all.findLastIndex(({ version }) => live.includes(version)) + 1
+    const versions = all.slice(0, Math.max(1, lastLive, this.#lastUsed.get(subject) ?? 0))
     const deleted = versions.flatMap(({ version }, i) => (live.includes(version) ? [] : i + 1))
-    if (deleted.length === 0) return
+    if (deleted.length === 0) return versions
     const latest = deleted.includes(versions.length) ? ', including the latest' : ''
     this.warn(
       `${subject}: soft-deleted versions become active in the seed${latest} ` +
         `(versions in the seed: ${deleted.join(', ')}).`,
     )
+    return versions
   }
 
   async #selectorOf(id: number, preferred: string): Promise<SchemaSelector | undefined> {
@@ -173,6 +187,7 @@ export class SchemaExport {
       candidates.find((each) => withoutContext(each) === preferred) ?? candidates.toSorted()[0]
     const versions = subject === undefined ? [] : await this.#include(subject)
     const version = versions.findIndex((each) => each.id === id) + 1
+    if (version > 0) this.#use(subject!, version)
     this.#selectors.set(key, version === 0 ? undefined : { subject: subject!, version })
     return this.#selectors.get(key)
   }

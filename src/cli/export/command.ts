@@ -66,9 +66,9 @@ export const exportDeclaration = {
     json: { type: 'boolean', doc: 'Print the summary of each exported topic as one line of JSON' },
   },
   examples: [
-    'samsa export seed',
-    "samsa export seed -b staging:9092 --topic 'orders*' --max 100",
-    'samsa export seed --schema-registry http://localhost:8081',
+    'samsa export snapshot',
+    "samsa export snapshot -b staging:9092 --topic 'orders*' --max 100",
+    'samsa export snapshot --schema-registry http://localhost:8081',
   ],
 } as const satisfies CommandDeclaration
 
@@ -124,8 +124,10 @@ export async function runExport(
   }
   if (signal !== undefined) return exitForSignal(context, signal)
   if (options.json) return 0
-  const start = `${context.program} start --seed ${shellWord(directory)}`
-  context.out(`To start a broker with the exported data, run:\n  ${start}\n`)
+  // With --data-dir, the broker ignores samsa.yaml and cannot collide with the project's broker.
+  const own = '--memory --data-dir samsa-export --port 0 --schema-registry-port 0'
+  const start = `${context.program} start --seed ${shellWord(directory)} ${own}`
+  context.out(`To start a separate broker with the exported data, run:\n  ${start}\n`)
   return 0
 }
 

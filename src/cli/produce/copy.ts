@@ -31,6 +31,7 @@ export function topicCopyOf(client: Client, settings: CopySettings): TopicCopy {
     lookUpTarget: async () => copyTargetOf(client, await lookUpPartitions()),
     isRaw,
     partitioner,
+    partitionerOption: '--partitioner',
     registryAdvice: "Pass --schema-registry URL with this cluster's registry.",
     onMove,
   })

@@ -137,7 +137,10 @@ async function checkExport({ source, registry, records, hasDeleted, firstKey }) 
     assert.equal(await schemaOf(client, copies[i].value), await schemaOf(registry, value))
     if (!isLossy) assert.match(files['records/orders.jsonl'].split('\n')[i], /"note"/)
   }
-  assert.equal(warnings.includes('soft-deleted'), hasDeleted)
+  const exported = seed.schemas.filter(({ subject }) => subject === SUBJECT).length
+  const isRevived = exported > (await registry.versions(SUBJECT)).length
+  assert(hasDeleted || !isRevived)
+  assert.equal(warnings.includes('soft-deleted'), isRevived)
 }
 
 async function checkCommand({ source, records }) {
