@@ -81,6 +81,8 @@ export interface FileSystem {
   setModifiedTime?(path: string, mtimeMs: number): void
   /** Resolves the symbolic links in an existing path. Omitted by file systems without links. */
   realPath?(path: string): string
+  /** Returns the names of the symbolic links in a directory. Omitted like `realPath`. */
+  linksIn?(path: string): string[]
   /** Syncs a directory: names created, renamed or removed in it survive a power loss. */
   syncDirectory(path: string): void
   /**

@@ -57,6 +57,10 @@ export function nodeFileSystem(): FileSystem {
     stat,
     setModifiedTime,
     realPath: (path) => realpathSync(path),
+    linksIn: (path) =>
+      readdirSync(path, { withFileTypes: true }).flatMap((entry) =>
+        entry.isSymbolicLink() ? entry.name : [],
+      ),
     syncDirectory,
     // On success Deno calls back without arguments, and callers compare the error with null.
     unlinkLater: (path, done) => unlink(path, (error) => done(error ?? null)),

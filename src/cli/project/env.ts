@@ -9,6 +9,7 @@ import { withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import {
   expecting,
+  onceStarted,
   readyProjectBroker,
   RUN_REGISTRY,
   RUN_SERVERS,
@@ -86,7 +87,7 @@ async function targetsOf(context: CommandContext): Promise<ClientTargets> {
     const registryUrl = environment[RUN_REGISTRY] && environment['SCHEMA_REGISTRY_URL']
     return targets(ofRun, registryUrl, environment['MQTT_URL'])
   }
-  const broker = await readyProjectBroker(context)
+  const broker = await onceStarted(context, () => readyProjectBroker(context))
   if (broker?.state !== 'running') {
     throw new StartFailure(
       "Found no running broker of this project with a known address. Run 'samsa start --detach' first.",

@@ -150,10 +150,10 @@ async function seedWith(
     syncMetadata: () => waitForTopics(client, names, deletedIds),
   })
   const result = { ...applied, createdTopics: applied.createdTopics + deleted.length }
+  if (options['dry-run']) print('This is a dry run. A real run would report:')
   const lines = changeLines(result)
   const report = lines.length === 0 ? 'The seed adds nothing.' : lines.join('\n')
   context.out(`${options.json ? JSON.stringify({ ...result, deletedTopics }) : report}\n`)
-  if (options['dry-run']) print('This was a dry run, so nothing was changed.')
   if (!options.reload || result.keptTopics.length === 0) return 0
   throw new StartFailure(
     `A client wrote to ${result.keptTopics.join(', ')} before the seed's records, so those were ` +

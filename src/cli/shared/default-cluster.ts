@@ -2,6 +2,8 @@
 // started the command, or else the project's broker, or else, without samsa.yaml, localhost:9092.
 // Only `samsa run` sets the SAMSA_RUN_* variables. KAFKA_BOOTSTRAP_SERVERS and SCHEMA_REGISTRY_URL
 // are not used, because they may name production servers.
+import { kindOf, withKind } from '../../../base/failure-kind.ts'
+import { retry } from '../../../base/retry.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { DEFAULT_ADDRESS } from '../../client/printed-command.ts'
 import type { Environment } from '../../config/environment.ts'
@@ -54,7 +56,7 @@ export async function withDefaultCluster(
   const { environment } = context
   if (SELECTS_CLUSTER[declaration.name]?.({ options, operands, environment }))
     return [context, words]
-  const chosen = await defaultCluster(context, options)
+  const chosen = await onceStarted(context, () => defaultCluster(context, options))
   const isGuess =
     chosen.options['bootstrap-server'] === undefined && !chosen.context.expectedCluster
   if (isGuess && declaration.deletes?.includes(operands[0]!))
@@ -109,12 +111,26 @@ export async function defaultCluster(
 export async function readyProjectBroker(context: CommandContext) {
   const broker = await projectBroker(context)
   if (broker?.state === 'starting') {
-    throw new StartFailure(
-      `The broker in ${broker.directory} is still starting. Try again when 'samsa status' shows it as running.`,
-    )
+    const failure = new StartFailure(`The broker in ${broker.directory} is still starting.`)
+    throw withKind({ name: 'broker-starting' }, failure)
   }
   if (broker !== undefined || declaredFolder(context) === undefined) return broker
   throw new StartFailure("This project's broker is not running. Run 'samsa start --detach' first.")
+}
+
+/**
+ * Repeats `find` while the project's broker is starting, which takes as long as its data requires.
+ */
+export function onceStarted<Found>(
+  context: CommandContext,
+  find: () => Promise<Found>,
+): Promise<Found> {
+  return retry(context.clock, find, {
+    isRetriable: (error): error is Error => kindOf(error)?.name === 'broker-starting',
+    maxMs: 100,
+    onOutage: ({ message }) =>
+      context.error(`${message} Waiting for it; press Ctrl-C to cancel.\n`),
+  })
 }
 
 /** Makes a client check that it has reached this broker, if the broker has not said so itself. */

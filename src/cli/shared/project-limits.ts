@@ -79,26 +79,26 @@ export function confinedPath(context: CommandContext, folder: string, text: stri
 }
 
 /**
- * Checks a directory that the broker writes to, since a repository can contain links. The default
- * `depth` reaches the files of each partition.
+ * Checks a directory that the broker writes to, with its partitions: a repository can have links.
  */
-export function rejectEscapingLinks(
-  context: CommandContext,
-  folder: string,
-  directory: string,
-  depth = 2,
-): void {
+export function rejectEscapingLinks(context: CommandContext, folder: string, directory: string) {
+  const { fs } = context
+  const subfolders = (): string[] => fs.readdir(directory).map((name) => join(directory, name))
+  if (!exists(context, directory)) return
+  rejectIfOutside(context, folder, directory)
+  for (const parent of [directory, ...listed(subfolders)]) {
+    for (const name of listed(() => fs.linksIn?.(parent) ?? []))
+      rejectIfOutside(context, folder, join(parent, name))
+  }
+}
+
+/** Returns nothing for a file. The broker reports a directory that it cannot read. */
+function listed(list: () => string[]): string[] {
   try {
-    if (context.fs.stat(directory)?.kind !== 'directory') return
-    rejectIfOutside(context, folder, directory)
-    for (const name of context.fs.readdir(directory)) {
-      const path = join(directory, name)
-      rejectIfOutside(context, folder, path)
-      if (depth > 1) rejectEscapingLinks(context, folder, path, depth - 1)
-    }
+    return list()
   } catch (error) {
-    // The broker reports a directory that it cannot use.
     if (codeOf(error) === '') throw error
+    return []
   }
 }
 
@@ -110,9 +110,7 @@ function rejectIfOutside({ fs }: CommandContext, folder: string, path: string): 
     target = fs.realPath(path)
   } catch (error) {
     if (codeOf(error) === '') throw error
-    // Writing to a link whose target is missing creates the target. A running broker also removes
-    // files, but those are then no longer listed.
-    if (!fs.readdir(parentOf(path)).some((name) => join(parentOf(path), name) === path)) return
+    // Writing to a link whose target is missing creates the target.
     target = 'a missing file'
   }
   if (isInside(target, project) || isSamePath(target, project)) return

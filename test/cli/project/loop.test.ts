@@ -153,7 +153,7 @@ fullTest('--secure writes no secrets through a link that leaves the project', as
   expect(error).toContain('samsa-data-secure is a link')
 })
 
-fullTest('restart waits for a broker that is still starting', async () => {
+fullTest('commands and restart wait for a broker that is still starting', async () => {
   const { root, write, ok, status } = await repository({ 'samsa.yaml': FREE_PORTS, ...PAYMENTS })
   await ok('start --detach')
   const { bootstrapServers } = await status()
@@ -164,9 +164,27 @@ fullTest('restart waits for a broker that is still starting', async () => {
   const starting = ok('start --detach').catch(() => undefined)
   const isListening = () => fs.existsSync(path.join(root, 'samsa-data/.samsa-control'))
   await vi.waitUntil(isListening, { timeout: 100_000 })
-  await ok('restart')
+  expect(await ok('topics describe many')).toContain('count 200000')
   await starting
+  await ok('stop')
+  await ok('reset --yes')
+  const again = ok('start --detach').catch(() => undefined)
+  await vi.waitUntil(isListening, { timeout: 100_000 })
+  await ok('restart')
+  await again
   expect(await status()).toMatchObject({ state: 'running', bootstrapServers })
+})
+
+fullTest('a start logs all differences from the seed as one readable warning', async () => {
+  const { write, ok } = await repository({
+    'samsa.yaml': FREE_PORTS,
+    'seed/seed.yaml': 'topics: {a: 2, b: 2}',
+  })
+  await ok('start --detach')
+  write('seed/seed.yaml', 'topics: {a: 1, b: 1}')
+  expect((await ok('restart')).match(/WARN .*/g)).toEqual([
+    expect.stringMatching(/instead of 1\. Topic b .* instead of 1\. To delete .*samsa\S* reset$/),
+  ])
 })
 
 test('a broker in the foreground responds like one in the background', async () => {

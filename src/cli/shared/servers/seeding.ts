@@ -42,7 +42,9 @@ export async function seedCluster(
     // Asking a broker about a topic that it has not learned of yet would count as an error.
     const syncMetadata = () =>
       options.expectsBrokers ? waitForTopics(client, names, new Set()) : undefined
-    const warn = (text: string): void => options.log.warn(withProgramName(text, context.program))
+    // A log message has one line.
+    const warn = (text: string): void =>
+      options.log.warn(withProgramName(text.replaceAll(/\n */g, ' '), context.program))
     const log = { ...options.log, warn }
     const applying = applySeed(client, seed, {
       ...options,
