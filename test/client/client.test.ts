@@ -6,7 +6,7 @@ import { connectClient } from '../../src/client/client.ts'
 import type { Client } from '../../src/client/client.ts'
 import { consume } from '../../src/client/readers/consume.ts'
 import type { ConsumedRecord, ConsumeOptions } from '../../src/client/readers/consume.ts'
-import { partitionOfKey } from '../../src/client/producer/partitioner.ts'
+import { partitionOfKey } from '../../src/client/partitioner.ts'
 import { produce } from '../../src/client/producer/produce.ts'
 import { FakeCluster } from './fake-cluster.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { murmur2, partitionOfKey } from '../../src/client/producer/partitioner.ts'
+import { murmur2, partitionOfKey } from '../../src/client/partitioner.ts'
 import { produce } from '../../src/client/producer/produce.ts'
 import { Producer } from '../../src/client/producer/producer.ts'
 import { startKafka } from '../../src/testing/index.ts'

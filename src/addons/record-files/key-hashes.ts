@@ -1,9 +1,5 @@
 // Works out from the partitions of a source's keys which partitioner their producers use.
-import {
-  type Partitioner,
-  PARTITIONERS,
-  partitionOfKey,
-} from '../../client/producer/partitioner.ts'
+import { type Partitioner, PARTITIONERS, partitionOfKey } from '../../client/partitioner.ts'
 
 export const NO_HASH_FITS = `None of the hashes ${PARTITIONERS.join(', ')} explains the partitions of the keys in the source`
 

@@ -4,7 +4,7 @@
 import { isError } from '../../../base/built-in-types.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { type Partitioner, partitionOfKey } from '../../client/producer/partitioner.ts'
+import { type Partitioner, partitionOfKey } from '../../client/partitioner.ts'
 import type { ParsedField } from '../../client/records/record-json.ts'
 import { SCHEMAS_TOPIC } from '../registry/serde/schema-evidence.ts'
 import type { CopyRegistry } from '../registry/serde/fingerprints.ts'

@@ -1,7 +1,7 @@
 // Assigns seed records to partitions and batches. The result depends only on the records, so an
 // interrupted run and the run that resumes it agree on every batch.
 import { RECORD_BATCH_OVERHEAD } from '../../../protocol/records/index.ts'
-import { type Partitioner, partitionOfKey } from '../../client/producer/partitioner.ts'
+import { type Partitioner, partitionOfKey } from '../../client/partitioner.ts'
 import type { SeedRecord } from './seed.ts'
 
 const MAX_BATCH_BYTES = 512 * 1024

@@ -1,6 +1,6 @@
 // The contents of a seed folder, after they have been read and validated.
 import type { RecordHeader } from '../../../protocol/records/index.ts'
-import type { Partitioner } from '../../client/producer/partitioner.ts'
+import type { Partitioner } from '../../client/partitioner.ts'
 import { type CommandTarget, printedCommand } from '../../client/printed-command.ts'
 import type { Schema, SchemaType } from '../registry/formats/format.ts'
 import type { Acl } from '../../client/admin/acls.ts'

@@ -2,7 +2,7 @@
 // immediately, so typed lines arrive at once. The next chunk is read only after the brokers have
 // acknowledged it, so a large file needs little memory.
 import type { RecordForm } from '../../addons/record-files/form.ts'
-import { type Partitioner, PARTITIONERS } from '../../client/producer/partitioner.ts'
+import { type Partitioner, PARTITIONERS } from '../../client/partitioner.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { echoInto } from '../../platform/shell.ts'
 import { withCommandConfig } from '../shared/command-config.ts'

@@ -2,7 +2,7 @@
 // broker that goes by timestamps, if the newest record of a partition is older than retention.ms.
 import { StartFailure } from '../../../base/start-failure.ts'
 import { type Client, listOffsets, type ProducerRecord } from '../../client/index.ts'
-import { partitionFor, type Partitioning } from '../../client/producer/partitioner.ts'
+import { partitionFor, type Partitioning } from '../../client/partitioner.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { timestampRetentionMs } from '../../client/admin/retention.ts'
 import type { CommandContext } from '../shared/context.ts'

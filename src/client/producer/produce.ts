@@ -3,7 +3,7 @@ import type { NewRecord } from '../../../protocol/records/index.ts'
 import { PeerError } from '../../net/peer.ts'
 import type { Client } from '../client.ts'
 import { noPartitionError } from '../errors.ts'
-import { type Partitioner, partitionOfKey } from './partitioner.ts'
+import { type Partitioner, partitionOfKey } from '../partitioner.ts'
 import { Producer, type ProducerOptions, type ProducerRecord } from './producer.ts'
 
 export interface OutgoingRecord extends Omit<NewRecord, 'timestamp' | 'offsetDelta'> {

@@ -8,7 +8,7 @@ import { BatchView, COMPRESSION_TYPES } from '../../../protocol/records/index.ts
 import type { Codecs, CompressionType } from '../../../protocol/records/index.ts'
 import type { TopicMetadata } from '../client.ts'
 import type { Link } from '../connection/link.ts'
-import type { Partitioning } from './partitioner.ts'
+import type { Partitioning } from '../partitioner.ts'
 import { ProducerBatch, type ProducerRecord, type QueuedRecord } from './producer-batch.ts'
 import type { RecordBuffer } from './record-buffer.ts'
 import type { Staleness } from '../connection/stale-metadata.ts'

@@ -31,7 +31,7 @@ import {
   noPartitionError,
 } from '../errors.ts'
 import type { Link } from '../connection/link.ts'
-import { partitionFor } from './partitioner.ts'
+import { partitionFor } from '../partitioner.ts'
 import { appendTo, BATCH_BYTES, fail } from './producer-batch.ts'
 import type {
   DeliveryCallback,

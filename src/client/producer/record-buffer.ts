@@ -10,7 +10,7 @@ import {
   type QueuedRecord,
   type Routing,
 } from './producer-batch.ts'
-import { partitionFor, type Partitioning } from './partitioner.ts'
+import { partitionFor, type Partitioning } from '../partitioner.ts'
 
 export class RecordBuffer {
   readonly topic: string

@@ -1,5 +1,5 @@
 // The suggested fix for each kind of finding, worded with the setting names of each client library.
-import type { Partitioner } from '../../client/producer/partitioner.ts'
+import type { Partitioner } from '../../client/partitioner.ts'
 import type { FindingKind, WarningKind } from '../../telemetry/finding.ts'
 import type { Library } from '../../net/client-software.ts'
 

@@ -12,11 +12,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { Clock } from '../../../base/clock.ts'
 import { BatchView, Codecs, RecordCursor, recordBytes } from '../../../protocol/records/index.ts'
-import {
-  type Partitioner,
-  PARTITIONERS,
-  partitionOfKey,
-} from '../../client/producer/partitioner.ts'
+import { type Partitioner, PARTITIONERS, partitionOfKey } from '../../client/partitioner.ts'
 import type { Finding, Warning } from '../../telemetry/finding.ts'
 import { FIXTURE_CLIENT_ID } from '../../telemetry/own-clients.ts'
 import type { TopicImage } from '../../broker/controller/image.ts'

@@ -2,7 +2,7 @@
 // have no type checker. A failed check throws a StartFailure that describes the invalid value.
 import { isMap, isObject, isPromise, tagOf } from '../../../base/built-in-types.ts'
 import { shortened } from '../../../base/printable.ts'
-import { PARTITIONERS } from '../../client/producer/partitioner.ts'
+import { PARTITIONERS } from '../../client/partitioner.ts'
 import { closestMatch } from '../../../base/nearest.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { TopicDeclaration } from './start-options.ts'

@@ -4,7 +4,7 @@ import { isObject } from '../../../base/built-in-types.ts'
 import { ExactDecimal } from '../../../base/exact-decimal.ts'
 import { isLongInteger, membersOf, memberText } from '../../../base/exact-json.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
-import { PARTITIONERS } from '../../client/producer/partitioner.ts'
+import { PARTITIONERS } from '../../client/partitioner.ts'
 import { isPairList } from '../arguments/arguments.ts'
 import {
   BYTES_MEMBER,

@@ -4,7 +4,7 @@
 import { isMap, tagOf } from '../../../base/built-in-types.ts'
 import { parseExact } from '../../../base/exact-json.ts'
 import type { ConsumedRecord } from '../../client/readers/consume.ts'
-import type { Partitioner } from '../../client/producer/partitioner.ts'
+import type { Partitioner } from '../../client/partitioner.ts'
 import type { OutgoingRecord } from '../../client/producer/produce.ts'
 
 export const PARTS = ['key', 'value'] as const

@@ -18,7 +18,7 @@ import {
 import { formatMetadata } from '../../../src/addons/streams/runtime/commit-metadata.ts'
 import { OPERATIONS, RESOURCE_TYPES } from '../../../src/broker/controller/authorizer.ts'
 import { Client, commitOffsets, Consumer, KafkaError } from '../../../src/client/index.ts'
-import { partitionOfKey } from '../../../src/client/producer/partitioner.ts'
+import { partitionOfKey } from '../../../src/client/partitioner.ts'
 import { AT_STAGE, samsa } from './printed-command.ts'
 import { topologyOf } from '../../release/shop-application.ts'
 import { readManual } from '../../support/manual.ts'

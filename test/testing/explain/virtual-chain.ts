@@ -2,7 +2,7 @@
 import { Codecs } from '../../../protocol/records/index.ts'
 import { Client } from '../../../src/client/client.ts'
 import { Consumer } from '../../../src/client/consumer/consumer.ts'
-import { partitionOfKey } from '../../../src/client/producer/partitioner.ts'
+import { partitionOfKey } from '../../../src/client/partitioner.ts'
 import { produce } from '../../../src/client/producer/produce.ts'
 import { TransactionalProducer } from '../../../src/client/producer/transactional-producer.ts'
 import { ConsumerTracker } from '../../../src/diagnostics/consumers/tracker.ts'

@@ -4,7 +4,7 @@
 // own OFFSET. `at` is the MQTT broker, and `run` is the time at which the bridge started. Releases
 // up to 0.10.0 wrote only plain hashes. An offset without this metadata applies to all routes.
 import type { TopicPartitionOffset } from '../../../client/index.ts'
-import { murmur2 } from '../../../client/producer/partitioner.ts'
+import { murmur2 } from '../../../client/partitioner.ts'
 import type { OutwardRoute } from '../outward-routes.ts'
 
 export interface BridgeRun {

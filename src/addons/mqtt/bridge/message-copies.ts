@@ -7,7 +7,7 @@
 // Without identifiers, as in MQTT 3.1.1, every copy becomes a record. Mosquitto 2.0 sends only one
 // copy in that version, unless allow_duplicate_messages is set.
 import type { Clock } from '../../../../base/clock.ts'
-import { murmur2 } from '../../../client/producer/partitioner.ts'
+import { murmur2 } from '../../../client/partitioner.ts'
 import { headersOf } from '../headers.ts'
 import type { Publish } from '../protocol/publish.ts'
 

@@ -9,7 +9,7 @@ import {
   listOffsets,
   type TopicPartition,
 } from '../../../client/index.ts'
-import { partitionOfKey } from '../../../client/producer/partitioner.ts'
+import { partitionOfKey } from '../../../client/partitioner.ts'
 import { describeKey } from '../failure-policy.ts'
 
 /**

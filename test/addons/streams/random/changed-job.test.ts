@@ -18,7 +18,7 @@ import {
   produce,
   topicOffsets,
 } from '../../../../src/client/index.ts'
-import { partitionOfKey } from '../../../../src/client/producer/partitioner.ts'
+import { partitionOfKey } from '../../../../src/client/partitioner.ts'
 import { newTopic } from '../../../support/requests.ts'
 import { seedsOf } from '../../../support/seeds.ts'
 import { exportFiles, load } from '../../seed/harness.ts'

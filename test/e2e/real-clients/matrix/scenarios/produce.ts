@@ -1,6 +1,6 @@
 // Producer scenarios. The client library writes the records, and the runner reads them back from
 // the log with raw requests.
-import { partitionOfKey } from '../../../../../src/client/producer/partitioner.ts'
+import { partitionOfKey } from '../../../../../src/client/partitioner.ts'
 import type { Driver } from '../driver.ts'
 import { readPartition, readTopic, type RawBatch } from '../raw-log.ts'
 import type { Scenario, Stage } from '../scenario.ts'

@@ -1,10 +1,10 @@
 // Chooses a record's partition from the hash of its key. By default it uses the same hash as
 // Apache Kafka's Java client, so a key maps to the same partition with either client.
-import { type Binary, bytesOf, putBinary } from '../../../protocol/records/binary.ts'
-import type { BinaryRecord } from '../../../protocol/records/builder.ts'
-import { crc32 } from '../../../protocol/records/crc32.ts'
-import type { TopicMetadata } from '../client.ts'
-import type { Routing } from './producer-batch.ts'
+import { type Binary, bytesOf, putBinary } from '../../protocol/records/binary.ts'
+import type { BinaryRecord } from '../../protocol/records/builder.ts'
+import { crc32 } from '../../protocol/records/crc32.ts'
+import type { TopicMetadata } from './client.ts'
+import type { Routing } from './producer/producer-batch.ts'
 
 export const PARTITIONERS = ['murmur2', 'crc32', 'fnv1a'] as const
 
