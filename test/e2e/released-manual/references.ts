@@ -24,7 +24,8 @@ export function commandsIn(page: string): Reference {
     if (!command.startsWith('samsa ')) continue
     const actions = rowsOf(text, 'Action')
     names.set(command, defaultIn(text.slice(0, text.indexOf('```'))))
-    for (const action of /^samsa \S+ \[?([a-z|-]+)/m.exec(text)?.[1].split('|') ?? []) {
+    // Only the usage line names actions. In an example, that word can be an operand.
+    for (const action of /^```text\nsamsa \S+ \[?([a-z|-]+)/m.exec(text)?.[1].split('|') ?? []) {
       names.set(`${command} ${action}`, NO_DEFAULT)
     }
     for (const [action, doc] of actions) names.set(`${command} ${action}`, defaultIn(doc))
