@@ -80,7 +80,7 @@ export class StreamsBuilder {
     const store = keyValueStoreBuilder(storeName, consumed)
     const isNamed = consumed.as !== undefined
     const table = new TableSource(graph.topology, name, () => store, isNamed)
-    graph.process(name, table.supplier, [source.name], isNamed ? [store] : [])
+    graph.process(name, 'table', table.supplier, [source.name], isNamed ? [store] : [])
     return new KTable({ ...source, name }, table)
   }
 

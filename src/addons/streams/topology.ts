@@ -27,9 +27,32 @@ export interface SourceNode {
   readonly reset: 'earliest' | 'latest'
 }
 
+/** What a processor does. Its name does not tell, because users can replace names. */
+export type Operator =
+  /** A stream operator without state, such as a filter, a map or a merge. */
+  | 'stateless'
+  /** `process` or `processValues`. */
+  | 'custom'
+  /** Turns the records of a topic or a stream into the rows of a table. */
+  | 'table'
+  /** Computes updates from those of other tables: filters, joins, groupings and `suppress`. */
+  | 'table-operator'
+  /** Aggregates a stream, or one stream of a cogroup. */
+  | 'aggregate'
+  /** The sides of a stream-stream join. */
+  | 'join-left'
+  | 'join-right'
+  /** Joins a stream with a table, or with a global table. */
+  | 'lookup'
+  | 'global-lookup'
+
+/** The operators that also write a store which another node has written first. */
+const CO_WRITERS: readonly (Operator | undefined)[] = ['custom', 'aggregate', 'join-right']
+
 export interface ProcessorNode {
   readonly kind: 'processor'
   readonly name: string
+  readonly operator: Operator
   readonly supplier: OperatorSupplier<unknown, unknown>
   /**
    * True if the processor forwards its result later, when an asynchronous function has finished.
@@ -101,10 +124,6 @@ export class Topology {
   readonly tableUpdateTopics = new Set<string>()
   /** The primary-key joins of tables, by the name of the node that merges their sides. */
   readonly tableJoins = new Map<string, TableJoin>()
-  /** The nodes that write a store which another node may have written first. */
-  readonly coWriters = new Set<string>()
-  /** The processors of stream-stream joins, by name. */
-  readonly joinSides = new Map<string, 'left' | 'right'>()
   /** The numbered names that the builder has generated. */
   readonly generatedNames: string[] = []
   /** Nodes that must not use the record cache. */
@@ -167,12 +186,18 @@ export class Topology {
   /** Returns the nodes that change a store, without the joins that only look up its rows. */
   writersOf(store: string): string[] {
     return [...this.#nodesByStore.get(store)!].filter(
-      (one, i) => i === 0 || this.coWriters.has(one),
+      (one, i) => i === 0 || CO_WRITERS.includes(this.operatorOf(one)),
     )
   }
 
   node(name: string): TopologyNode | undefined {
     return this.#nodes.get(name)
+  }
+
+  /** Returns undefined for a source or a sink. */
+  operatorOf(name: string): Operator | undefined {
+    const node = this.#nodes.get(name)
+    return node?.kind === 'processor' ? node.operator : undefined
   }
 
   sources(): SourceNode[] {

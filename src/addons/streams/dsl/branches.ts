@@ -22,6 +22,7 @@ export class Branches<K, V, Names extends string = never> {
     this.#splitter = graph.newName('KSTREAM-BRANCH-')
     graph.process<K, V, K, V>(
       this.#splitter,
+      'stateless',
       (context) => (record) => {
         const branch = this.#branches.find((each) => each.takes(record.key, record.value))
         if (branch !== undefined) context.forward(record, branch.child)
@@ -56,9 +57,12 @@ export class Branches<K, V, Names extends string = never> {
     // Kafka Streams consumes a node number for each branch. Doing the same keeps the generated
     // names identical.
     graph.newName(child)
-    graph.process<K, V, K, V>(child, (context) => (record) => context.forward(record), [
-      this.#splitter,
-    ])
+    graph.process<K, V, K, V>(
+      child,
+      'stateless',
+      (context) => (record) => context.forward(record),
+      [this.#splitter],
+    )
     this.#streams.set(name, graph.factories.stream({ ...this.#stage, name: child }))
     return child
   }

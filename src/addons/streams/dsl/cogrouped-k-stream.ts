@@ -130,12 +130,11 @@ function cogrouped<K, KR, VR>(
   const parents = members.map(({ aggregator }, i) => {
     const name = graph.newName('COGROUPKSTREAM-AGGREGATE-')
     const input = { name: `${storeName}-${i}`, fold: foldOf(initializer, aggregator) }
-    graph.process(name, created.processor(input), [stages[i]!.name], [created.store])
-    graph.topology.coWriters.add(name)
+    graph.process(name, 'aggregate', created.processor(input), [stages[i]!.name], [created.store])
     return name
   })
   const name = graph.newName('COGROUPKSTREAM-MERGE-')
-  graph.process(name, forwardAll, parents)
+  graph.process(name, 'table-operator', forwardAll, parents)
   const sources = copartition(`the cogroup ${name}`, ...stages)
   const { key, closesAfterMs } = created
   const result = { ...stages[0]!, name, key, value: serdes.value, sources, closesAfterMs }

@@ -69,15 +69,29 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
   const meets = (table: Stage<unknown, unknown>, source: string) =>
     copartition(`the join ${names.result}`, table, { ...table, sources: new Set([source]) })
 
-  graph.process(names.subscriber, subscribe(join, { key, value, foreign }), [rows.stage.name])
+  graph.process(names.subscriber, 'table-operator', subscribe(join, { key, value, foreign }), [
+    rows.stage.name,
+  ])
   const outward = { ...names.outward, key: foreign, value: subscriptionSerde, partitions: null }
   addRepartitionNodes(rows.stage, outward, [names.subscriber])
   meets(others.stage, outward.source)
 
   const store = keyValueStoreBuilder(names.store, { key: Serdes.bytes, value: subscriptionSerde })
   const stores = [store, ...others.view.stores()]
-  graph.process(names.receiver, receive(store, others.view, foreign), [outward.source], stores)
-  graph.process(names.notifier, notify<KO, VO>(store, foreign), [others.stage.name], [store])
+  graph.process(
+    names.receiver,
+    'table-operator',
+    receive(store, others.view, foreign),
+    [outward.source],
+    stores,
+  )
+  graph.process(
+    names.notifier,
+    'table-operator',
+    notify<KO, VO>(store, foreign),
+    [others.stage.name],
+    [store],
+  )
 
   const back = {
     ...names.back,
@@ -90,7 +104,7 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
   addRepartitionNodes(rows.stage, back, [names.receiver, names.notifier])
   const sources = meets(rows.stage, back.source)
   const resolver = resolve(join, rows.view, { key, value }, names)
-  graph.process(names.resolver, resolver, [back.source], rows.view.stores())
+  graph.process(names.resolver, 'table-operator', resolver, [back.source], rows.view.stores())
   if (!join.isLeft) {
     const sink = { name: names.recheck, topic: outward.topic, key: foreign, value: outward.value }
     graph.topology.add({ kind: 'sink', ...sink }, [names.resolver])
@@ -104,7 +118,7 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
       value: valueSerde(stage, undefined, 'a foreign-key join'),
     })
   const table = new TableSource(graph.topology, stage.name, resultsOf, false)
-  graph.process(stage.name, table.supplier, [names.resolver])
+  graph.process(stage.name, 'table-operator', table.supplier, [names.resolver])
   if (joined.as !== undefined) table.stores()
   return graph.factories.table(stage, table)
 }

@@ -75,7 +75,13 @@ abstract class Aggregations<K, V, KR> {
     )
     const { retentionMs = 0 } = materialized
     const created = kind({ name: storeName, serdes, retentionMs, isShared: false })
-    graph.process(name, created.processor({ name: storeName, fold }), [from.name], [created.store])
+    graph.process(
+      name,
+      'aggregate',
+      created.processor({ name: storeName, fold }),
+      [from.name],
+      [created.store],
+    )
     const { key, closesAfterMs = from.closesAfterMs } = created
     const result = { ...from, name, key, value: serdes.value, closesAfterMs }
     return graph.factories.table(result, created.view)

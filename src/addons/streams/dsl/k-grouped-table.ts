@@ -85,7 +85,13 @@ export class KGroupedTable<K, V> {
     graph.topology.tableUpdateTopics.add(topic)
     const store = tableStore(storeName, this.#stage, materialized, null)
     const view = new StoredView(store)
-    graph.process(name, aggregateTable(store, add, subtract, view), [source], [store])
+    graph.process(
+      name,
+      'table-operator',
+      aggregateTable(store, add, subtract, view),
+      [source],
+      [store],
+    )
     const sources = new Set([source])
     const stage = { ...this.#stage, name, value: materialized.value, sources, isMisplaced: false }
     return graph.factories.table(stage, view)

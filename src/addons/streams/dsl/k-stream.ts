@@ -217,7 +217,7 @@ export class KStream<K, V> {
     const left = this.#stage
     const right = other.stage
     const name = left.graph.newName('KSTREAM-MERGE-')
-    left.graph.process(name, forwardAll, [left.name, right.name])
+    left.graph.process(name, 'stateless', forwardAll, [left.name, right.name])
     return new KStream({
       ...left,
       name,
@@ -262,7 +262,7 @@ export class KStream<K, V> {
     const store = tableStore(storeName, from, materialized, from.value)
     const isNamed = materialized.as !== undefined
     const table = new TableSource(graph.topology, name, () => store, isNamed)
-    graph.process(name, table.supplier, [from.name], isNamed ? [store] : [])
+    graph.process(name, 'table', table.supplier, [from.name], isNamed ? [store] : [])
     const key = from.key ?? keySerde(from, materialized.key, 'toTable')
     return graph.factories.table({ ...from, name, key }, table)
   }
@@ -358,8 +358,7 @@ export class KStream<K, V> {
     const { graph } = this.#stage
     const name = graph.newName('KSTREAM-PROCESSOR-')
     const checked = customProcessor(requireSynchronous('process', supplier))
-    graph.process(name, checked, [this.#stage.name], options.stores)
-    graph.topology.coWriters.add(name)
+    graph.process(name, 'custom', checked, [this.#stage.name], options.stores)
     return new KStream({ ...withNewKeysAndValues(this.#stage, options), name })
   }
 
@@ -377,8 +376,7 @@ export class KStream<K, V> {
       customProcessor(requireSynchronous('processValues', supplier)),
       key,
     )
-    graph.process(name, checked, [this.#stage.name], options.stores)
-    graph.topology.coWriters.add(name)
+    graph.process(name, 'custom', checked, [this.#stage.name], options.stores)
     return new KStream({ ...this.#stage, name, value: options.value ?? null })
   }
 
@@ -422,7 +420,7 @@ export class KStream<K, V> {
       const join = { select, joiner, isLeft, missed, count }
       return joinRecords(context, get as ValueGetter<unknown, unknown>, join)
     }
-    graph.process(name, supplier, [from.name], stores)
+    graph.process(name, isGlobal ? 'global-lookup' : 'lookup', supplier, [from.name], stores)
     if (isLeft) graph.keepNullKeysBefore(name)
     return new KStream({ ...from, name, value: null, sources })
   }
@@ -439,7 +437,9 @@ export class KStream<K, V> {
     const { graph } = this.#stage
     const name = graph.newName(prefix)
     const supplier = calls as OperatorSupplier<unknown, unknown>
-    graph.topology.add({ kind: 'processor', name, supplier, waits: true }, [this.#stage.name])
+    graph.topology.add({ kind: 'processor', name, operator: 'stateless', supplier, waits: true }, [
+      this.#stage.name,
+    ])
     return name
   }
 
@@ -450,9 +450,12 @@ export class KStream<K, V> {
   ): KStream<KR, VR> {
     const { graph } = this.#stage
     const name = graph.newName(prefix)
-    graph.process<K, V, KR, VR>(name, (context) => (record) => handle(record, context), [
-      this.#stage.name,
-    ])
+    graph.process<K, V, KR, VR>(
+      name,
+      'stateless',
+      (context) => (record) => handle(record, context),
+      [this.#stage.name],
+    )
     return new KStream({ ...to, name })
   }
 }

@@ -61,6 +61,7 @@ export class KTable<K, V> {
     const name = graph.newName('KTABLE-TOSTREAM-')
     graph.process<K, Change<V>, K, V | null>(
       name,
+      'stateless',
       (context) => (record) => context.forward(withValue(record, record.value.newValue)),
       [this.#stage.name],
     )
@@ -133,6 +134,7 @@ export class KTable<K, V> {
     const needs = { sendsOldValues: true, retractsFailedRows: true }
     graph.process<K, Change<V>, KR, Change<VR>>(
       name,
+      'table-operator',
       (context) => (record) => {
         const regroup = (value: V | null) => {
           const pair = value === null ? null : select(record.key, value)
@@ -175,7 +177,7 @@ export class KTable<K, V> {
     const { graph } = this.#stage
     const name = graph.newName(prefix)
     const table = new MappedTable(this.#view, map, { isFilter })
-    graph.process(name, table.supplier, [this.#stage.name])
+    graph.process(name, 'table-operator', table.supplier, [this.#stage.name])
     return new KTable({ ...this.#stage, name, value }, table)
   }
 

@@ -8,7 +8,7 @@ import { StreamsError } from '../errors.ts'
 import type { OperatorSupplier, ProcessorSupplier } from '../processor.ts'
 import type { Serde } from '../serdes.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
-import { Topology } from '../topology.ts'
+import { type Operator, Topology } from '../topology.ts'
 import type { KStream } from './k-stream.ts'
 import type { KTable } from './k-table.ts'
 import type { TableView } from './table-view.ts'
@@ -79,12 +79,13 @@ export class Graph {
 
   process<KIn, VIn, KOut, VOut>(
     name: string,
+    operator: Operator,
     supplier: OperatorSupplier<KIn, VIn, KOut, VOut>,
     parents: readonly string[],
     stores: readonly StoreBuilder[] = [],
   ): void {
     const untyped = supplier as OperatorSupplier<unknown, unknown>
-    this.topology.add({ kind: 'processor', name, supplier: untyped }, parents)
+    this.topology.add({ kind: 'processor', name, operator, supplier: untyped }, parents)
     for (const store of stores) this.topology.addStore(store, [name])
   }
 }
@@ -151,7 +152,7 @@ export function addRepartition<K, V>(
     const created = { from: stage.name, source, keepsNullKeys: false }
     graph.passages.set(topic, created)
     const filter = isGenerated ? numbered[1]! : `${topic}-filter`
-    graph.process(filter, withKey(created, stage.isMisplaced), [stage.name])
+    graph.process(filter, 'stateless', withKey(created, stage.isMisplaced), [stage.name])
     const partitions = passage.partitions ?? null
     addRepartitionNodes({ ...stage, name: filter }, { topic, sink, source, key, value, partitions })
   } else if (known.from !== stage.name) throw nameTaken(topic)

@@ -94,11 +94,9 @@ export function joinStreams<K, V, VO, VR>(
   const unmatched = kind === 'inner' ? null : unmatchedStoreBuilder(names.unmatched, key, values)
   const parts = { kind, joiner: join, windows, stores, unmatched }
   const all = [stores.left, stores.right, ...(unmatched === null ? [] : [unmatched])]
-  graph.process(names.left, sideOf(parts, 'left'), [left.name], all)
-  graph.process(names.right, sideOf(parts, 'right'), [right.name], all)
-  graph.topology.coWriters.add(names.right)
-  graph.topology.joinSides.set(names.left, 'left').set(names.right, 'right')
-  graph.process(names.merge, forwardAll, [names.left, names.right])
+  graph.process(names.left, 'join-left', sideOf(parts, 'left'), [left.name], all)
+  graph.process(names.right, 'join-right', sideOf(parts, 'right'), [right.name], all)
+  graph.process(names.merge, 'stateless', forwardAll, [names.left, names.right])
   if (kind !== 'inner') graph.keepNullKeysBefore(names.merge)
   const sources = copartition(`the ${kind} join ${names.merge}`, left, right)
   return { ...left, name: names.merge, key, value: null, sources }

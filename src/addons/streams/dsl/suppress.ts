@@ -88,7 +88,13 @@ export function suppress<K, V>({ stage, view }: TableParts<K, V>, how: Suppresse
   view.sendOldValues(true)
   // The buffer measures time by the updates that it receives, so a cache would change its results.
   view.disableCache()
-  graph.process(name, suppressProcessor(store, serdes.key, how, waitMs), [stage.name], [store])
+  graph.process(
+    name,
+    'table-operator',
+    suppressProcessor(store, serdes.key, how, waitMs),
+    [stage.name],
+    [store],
+  )
   return graph.factories.table({ ...stage, name }, viewOf(view, store))
 }
 

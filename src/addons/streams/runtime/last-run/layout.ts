@@ -2,9 +2,14 @@
 // that the next run can compare it with its own.
 import { numberFormatOf } from '../../serdes.ts'
 import { storeKind } from '../../state/state-store.ts'
-import type { Topology } from '../../topology.ts'
+import type { Operator, Topology } from '../../topology.ts'
 import { checksumOf, type Layout, type Named, type StoreLayout } from '../commit-metadata.ts'
 import type { Names } from '../plan.ts'
+
+const JOIN_SIDES = new Map<Operator | undefined, 'left' | 'right'>([
+  ['join-left', 'left'],
+  ['join-right', 'right'],
+])
 
 /** `topic` is a name on the cluster. */
 export function layoutOf(
@@ -24,7 +29,9 @@ export function layoutOf(
     const isDirect = writers.some((node) => includesSource(topology.upstreamOf(node)))
     // Of a join's stores, only one has `windows`.
     const side =
-      windows && fedWriters.length === 1 ? topology.joinSides.get(fedWriters[0]!) : undefined
+      windows && fedWriters.length === 1
+        ? JOIN_SIDES.get(topology.operatorOf(fedWriters[0]!))
+        : undefined
     const numbers = numberFormatOf(store.valueSerde)
     const outputs = outputsOf(writers[0]!)
     return [{ name, outputs, kind: storeKind(store), windows, numbers, isDirect, side }]

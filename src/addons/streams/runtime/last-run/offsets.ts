@@ -15,9 +15,6 @@ import { findGroup } from '../../../../client/admin/groups.ts'
 import { Coordinator } from '../../../../client/connection/coordinator.ts'
 import { type Change, commitsOf, type Comparison } from './comparison.ts'
 
-const TABLE_SOURCE = /^(KTABLE-SOURCE|KSTREAM-TOTABLE)-/
-const TABLE_OPERATOR = /^KTABLE-/
-
 interface MovedOffsets {
   readonly cause: string
   /** The stores that would count a record again. */
@@ -167,9 +164,9 @@ export function countsAgain(
   topic: string,
   store: string,
 ): boolean {
-  const writer = topology.writersOf(store)[0]!
-  if (TABLE_SOURCE.test(writer)) return false
-  return !TABLE_OPERATOR.test(writer) || topology.tableUpdateTopics.has(names.inTopology(topic))
+  const writer = topology.operatorOf(topology.writersOf(store)[0]!)
+  if (writer === 'table') return false
+  return writer !== 'table-operator' || topology.tableUpdateTopics.has(names.inTopology(topic))
 }
 
 function isFedByOtherInput(comparison: Comparison, topic: string, store: string): boolean {
@@ -192,7 +189,7 @@ function mayBePunctuated(comparison: Comparison, topic: string, store: string): 
   const isBusy = (input: string) => committed.has(input) && !downstream.includes(input)
   const busyProcessors = [...planner.plan().tasks.values()]
     .filter(({ topics }) => topics.some(isBusy))
-    .flatMap(({ part }) => part.nodes.filter(({ name }) => name.startsWith('KSTREAM-PROCESS')))
+    .flatMap(({ part }) => part.nodes.filter(({ name }) => topology.operatorOf(name) === 'custom'))
   const ancestors = topology.writersOf(store).flatMap((node) => [...topology.ancestorsOf(node)])
   return busyProcessors.some(({ name }) => ancestors.includes(name))
 }
