@@ -16,23 +16,20 @@ import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { shellWord } from '../shared/hints.ts'
 import { pairOption } from '../shared/option-values.ts'
 import { WRITING_OPTIONS } from '../shared/record-schemas.ts'
-import { notice } from '../shared/notice.ts'
 import { sendInput } from '../shared/send-input.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
 import { PRODUCE_ALIASES } from './aliases.ts'
-import { topicCopyOf } from './copy.ts'
 import { DeferredStop } from './deferred-stop.ts'
 import { openEncoders } from './encoders.ts'
-import { checkFile } from './file-check.ts'
-import { fileRecords, type ReadOutcome } from './file-input.ts'
+import type { ReadOutcome } from './file-input.ts'
 import { FORMAT_OPTIONS, formOf } from './form-options.ts'
 import { GENERATE_OPTIONS, generationOf } from './generate-options.ts'
 import { checkKey, withFixedKey } from './fixed-key.ts'
 import { generatedRecords, readKeys } from './generated-input.ts'
-import { lineRecords } from './line-input.ts'
-import { generatedPreview, previewContext, withTimestampCheck } from './old-timestamps.ts'
-import { withPlacedCopies } from './placed-copies.ts'
-import { type InputRecord, Sender } from './sender.ts'
+import { checkedRecords, streamedRecords } from './input.ts'
+import { type Batches, generatedPreview, withTimestampCheck } from './old-timestamps.ts'
+import { Sender } from './sender.ts'
+import { Spool } from './spool.ts'
 import { topicLimitsOf } from './topic-limits.ts'
 
 export const produceDeclaration = {
@@ -118,9 +115,6 @@ const UNACKNOWLEDGED_BATCH_BYTES = 16 * 1024
 
 type Options = Arguments<typeof produceDeclaration>['options']
 
-type Batches = AsyncIterable<Iterable<InputRecord>>
-type Preview = ReturnType<typeof generatedPreview>
-
 export async function produce(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options: given, operands } = parseArguments(WITH_FILES, words)
   const { options, impliedRegistry } = await withOwnRegistry(context, given)
@@ -130,85 +124,59 @@ export async function produce(context: CommandContext, words: readonly string[])
   const generation = generationOf(context, options)
   const form = generation ? undefined : formOf(options)
   const readsLines = (generation ?? form) === undefined
+  const file = !generation && (form || options.json) ? context.inputFile?.() : undefined
   const mayBeDump = options.json || form?.format === 'records'
   const hasTimes = options.json || hasOwnTimestamps(form) || generation?.startMs !== undefined
   const placeRecord = recordOptions(options)
   const sending = senderOptions(context, options, generation ? 'record' : 'line')
   const stop = new DeferredStop(context)
-  const exitCode = await withClient(
-    withCommandConfig(context, options['command-config']),
-    options['bootstrap-server'],
-    async (client: Client) => {
-      const encoders = await openEncoders(context, { topic, options, impliedRegistry, mayBeDump })
-      const { writers, checkTopic } = encoders
-      const applyOptions = await withFixedKey(placeRecord, options.key, encoders)
-      const lookUpLimits = () => topicLimitsOf(client, topic, sending.compression)
-      const lookUpSizeLimit = async () => (await lookUpLimits()).maxBytes
-      const outcome: ReadOutcome = {}
-      const registry = options['schema-registry']
-      const keys = generation && (await readKeys(context, client, generation, registry))
+  const use = async (client: Client): Promise<number> => {
+    const schemas = { topic, options, impliedRegistry, mayBeDump, isChecked: file !== undefined }
+    const encoders = await openEncoders(context, schemas)
+    const applyOptions = await withFixedKey(placeRecord, options.key, encoders)
+    const outcome: ReadOutcome = {}
+    const send = async (input: Batches, preview?: Batches, apply = applyOptions) => {
       const partitioning = { partitioner: sending.partitioner, roundRobin: sending.roundRobinStart }
-      const destination = { client, topic, partitioning, applyOptions }
-      const send = async (input: Batches, preview?: Preview): Promise<number> => {
-        const batches = hasTimes ? await withTimestampCheck(destination, input, preview) : input
-        const sender = new Sender(context, client, topic, { ...sending, checkTopic })
-        try {
-          for await (const batch of batches) {
-            await sender.send(batch, applyOptions)
-            // The broker would reject the remaining generated records for the same reason.
-            if (generation && sender.rejected > 0) break
-            if (!readsLines) sender.showProgress()
-          }
-        } finally {
-          sender.finish(outcome)
+      const destination = { client, topic, partitioning, applyOptions: apply }
+      const batches = hasTimes ? await withTimestampCheck(destination, input, preview) : input
+      const { checkTopic } = encoders
+      const sender = new Sender(context, client, topic, { ...sending, checkTopic })
+      try {
+        for await (const batch of batches) {
+          await sender.send(batch, apply)
+          // The broker would reject the remaining generated records for the same reason.
+          if (generation && sender.rejected > 0) break
+          if (!readsLines) sender.showProgress()
         }
-        return sender.rejected === 0 ? 0 : EXIT_FAILURE
+      } finally {
+        sender.finish(outcome)
       }
-      if (generation)
-        return send(
-          generatedRecords(context, generation, writers, keys),
-          generatedPreview(generation),
-        )
-      const reading = { encoders, lookUpSizeLimit, lookUpLimits, applyOptions, outcome }
-      const read = await checkedReader(context, client, { topic, options, form, reading })
-      const again = previewContext(context)
-      if (form || !context.isInteractive) return send(read(context, stop), again && read(again))
-      context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)
-      return sendInput(context, (input) => send(read({ ...context, input: () => input })))
-    },
-  )
+      return sender.rejected === 0 ? 0 : EXIT_FAILURE
+    }
+    if (generation) {
+      const keys = await readKeys(context, client, generation, options['schema-registry'])
+      const records = generatedRecords(context, generation, encoders.writers, keys)
+      return send(records, generatedPreview(generation))
+    }
+    const isDeclared = (options.partitioner ?? options.partition) !== undefined
+    const partitioner = isDeclared ? sending.partitioner : undefined
+    const lookUpLimits = () => topicLimitsOf(client, topic, sending.compression)
+    const target = { client, topic, partitioner, lookUpLimits }
+    const input = { ...target, form, options, encoders, applyOptions, outcome }
+    if (file !== undefined) {
+      using spool = new Spool(context)
+      const records = await checkedRecords(context, input, file, spool)
+      return await send(records(), records(), (record) => record)
+    }
+    if (form || !context.isInteractive) return send(streamedRecords(context, input, stop))
+    context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)
+    return sendInput(context, (typed) =>
+      send(streamedRecords({ ...context, input: () => typed }, input, stop)),
+    )
+  }
+  const connected = withCommandConfig(context, options['command-config'])
+  const exitCode = await withClient(connected, options['bootstrap-server'], use)
   return stop.signal === undefined ? exitCode : exitForSignal(context, stop.signal)
-}
-
-interface Input {
-  readonly topic: string
-  readonly options: Options
-  readonly form: RecordForm | undefined
-  readonly reading: Omit<Parameters<typeof checkFile>[2], 'copy'>
-}
-
-/** Checks the input if it is a file, and returns a function that reads its records. */
-async function checkedReader(context: CommandContext, client: Client, input: Input) {
-  const { topic, options, form, reading } = input
-  const isDeclared = (options.partitioner ?? options.partition) !== undefined
-  const partitioner = isDeclared ? partitionerOf(options.partitioner) : undefined
-  const copying = { topic, encoders: reading.encoders, isRaw: options.raw, partitioner }
-  const hasRecords = form !== undefined || options.json
-  if (hasRecords) {
-    const lookUpPartitions = async () => (await reading.lookUpLimits()).partitions
-    const copy = topicCopyOf(client, { ...copying, lookUpPartitions })
-    await checkFile(context, form, { ...reading, copy })
-    if (copy.isUsed) copying.partitioner = copy.partitioner
-  }
-  return (from: CommandContext, stop = new DeferredStop(from)): Batches => {
-    const onMove = (text: string) => options.partition ?? from.error(notice(text))
-    const copy = topicCopyOf(client, { ...copying, onMove })
-    const batches = form
-      ? fileRecords(from, form, { ...reading, copy, stop })
-      : lineRecords(from, options, { ...reading, copy })
-    const isSettled = copying.partitioner !== undefined || !hasRecords
-    return isSettled ? batches : withPlacedCopies(batches, copy, from.clock)
-  }
 }
 
 function checkKeyOptions(options: Options): void {

@@ -9,30 +9,32 @@ export interface CopySettings {
   readonly encoders: Encoders
   readonly isRaw: boolean
   readonly partitioner: Partitioner | undefined
-  /** Default: the topic's partition count. Unlike this function, that lookup creates the topic. */
-  readonly lookUpPartitions?: () => Promise<number>
+  /** The topic's partition count. By default it is looked up, which creates the topic. */
+  readonly partitions?: number | undefined
   readonly onMove?: ((notice: string) => void) | undefined
 }
 
 export function topicCopyOf(client: Client, settings: CopySettings): TopicCopy {
-  const { topic, encoders, isRaw, partitioner, onMove } = settings
-  const ownPartitions = async (): Promise<number> => {
-    try {
-      return (await client.topic(topic, true)).partitions.length
-    } catch (error) {
-      throw unknownTopic(client, error, topic, ', or create it first')
-    }
-  }
-  const { lookUpPartitions = ownPartitions } = settings
+  const { topic, encoders, isRaw, partitioner, partitions, onMove } = settings
   return new TopicCopy({
     topic,
     encoder: encoders.topic,
     registry: encoders.registry,
-    lookUpTarget: async () => copyTargetOf(client, await lookUpPartitions()),
+    lookUpTarget: async () =>
+      copyTargetOf(client, partitions ?? (await partitionCount(client, topic))),
     isRaw,
     partitioner,
     partitionerOption: '--partitioner',
     registryAdvice: "Pass --schema-registry URL with this cluster's registry.",
     onMove,
   })
+}
+
+/** Creates the topic if the broker allows it. Rejects with StartFailure if it does not exist. */
+export async function partitionCount(client: Client, topic: string): Promise<number> {
+  try {
+    return (await client.topic(topic, true)).partitions.length
+  } catch (error) {
+    throw unknownTopic(client, error, topic, ', or create it first')
+  }
 }

@@ -2,7 +2,7 @@
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { TopicCopyOptions } from '../../addons/record-files/topic-copy.ts'
 import type { RegisteredSchema, RegistryClient } from '../../addons/registry/serde/index.ts'
-import { type Part, subjectOf } from '../../addons/registry/serde/schema-choice.ts'
+import { type Part, PARTS, subjectOf } from '../../addons/registry/serde/schema-choice.ts'
 import { isSchemaError, SUBJECT_NOT_FOUND } from '../../addons/registry/serde/schema-errors.ts'
 import { EncodingError, TopicEncoder } from '../../addons/registry/serde/topic-encoder.ts'
 import { columnTypesOf } from '../../addons/seed/column-types.ts'
@@ -26,6 +26,16 @@ export interface Encoders {
   readonly checkTopic?: ProducerOptions['checkTopic']
   /** Set if the values need a subject that does not exist, unless they name their source. */
   readonly missingSubject?: StartFailure | undefined
+  /** The schemas whose registration `Settings.isChecked` has deferred. */
+  readonly unregistered?: { readonly [Name in Part]?: UnregisteredSchema }
+}
+
+/** A schema file whose writer leaves the ID at 0. */
+export interface UnregisteredSchema {
+  /** Whether these bytes are the writer's latest result, and not bytes from the input. */
+  hasJustEncoded(bytes: Uint8Array | null): boolean
+  /** Resolves with the ID. Rejects with StartFailure. */
+  register(): Promise<number>
 }
 
 interface Settings {
@@ -35,6 +45,8 @@ interface Settings {
   readonly impliedRegistry: string | undefined
   /** Whether the input can be a dump, whose records bring their own schemas. */
   readonly mayBeDump?: boolean
+  /** Whether the input is checked first, so that no schema must be registered until it passes. */
+  readonly isChecked?: boolean
 }
 
 const NO_REGISTRY =
@@ -58,7 +70,11 @@ export async function openEncoders(context: CommandContext, settings: Settings):
   }
   const { formats } = opened
   const registry = opened.connect()
-  const source = { context, formats, registry, options, topic }
+  // The partitions of a dump's records depend on the ID in their keys.
+  const deferred = PARTS.filter(
+    (part) => settings.isChecked && !(part === 'key' && settings.mayBeDump),
+  )
+  const source: Source = { context, formats, registry, options, topic, deferred, unregistered: {} }
   const fixed = { key: await namedWriter(source, 'key'), value: await namedWriter(source, 'value') }
   const encoder = new TopicEncoder({
     topic,
@@ -77,6 +93,7 @@ export async function openEncoders(context: CommandContext, settings: Settings):
     registry: formats.copyRegistryOf(new formats.SchemaRecords(registry)),
     checkTopic: topicCheck(registry),
     missingSubject: missing,
+    unregistered: source.unregistered,
   }
 }
 
@@ -100,6 +117,8 @@ interface Source {
   readonly registry: RegistryClient
   readonly options: SchemaOptions
   readonly topic: string
+  readonly deferred: readonly Part[]
+  readonly unregistered: { [Name in Part]?: UnregisteredSchema }
 }
 
 async function latestWriter(source: Source, encoder: TopicEncoder, isImplied: boolean) {
@@ -120,21 +139,32 @@ async function namedWriter(source: Source, part: Part): Promise<SchemaWriter | u
   if ((given ?? named ?? message) === undefined) return undefined
   const subject = named ?? subjectOf(topic, part)
   const references = options[`${part}-reference`] ?? []
-  try {
-    const found = await registered(context, registry, {
-      subject,
-      given: given ?? 'latest',
-      references,
+  const explained = <Result>(step: () => Promise<Result>): Promise<Result> =>
+    step().catch((error: unknown) => {
+      if (!isSchemaError(error)) throw error
+      if (error.code === SUBJECT_NOT_FOUND && references.length === 0)
+        throw missingSubject(subject, part)
+      const advice = referenceAdvice(error, `--${part}-reference`, options['schema-registry'])
+      throw new StartFailure(error.message + advice, EXIT_FAILURE, error)
     })
+  const checked = (found: RegisteredSchema): RegisteredSchema => {
     checkRules(source, subject, found)
-    return schemaWriter(source, found, message)
-  } catch (error) {
-    if (!isSchemaError(error)) throw error
-    if (error.code === SUBJECT_NOT_FOUND && references.length === 0)
-      throw missingSubject(subject, part)
-    const advice = referenceAdvice(error, `--${part}-reference`, options['schema-registry'])
-    throw new StartFailure(error.message + advice, EXIT_FAILURE, error)
+    return found
   }
+  return explained(async () => {
+    const writerOf = (found: RegisteredSchema) => schemaWriter(source, checked(found), message)
+    if (given === undefined || given === 'latest') return writerOf(await registry.version(subject))
+    if (SCHEMA_ID.test(given)) return writerOf(await registry.schema(Number(given), subject))
+    const schema = await withReferences(registry, subject, schemaIn(context, given), references)
+    if (!source.deferred.includes(part)) return writerOf(await registry.register(subject, schema))
+    const writer = writerOf({ id: 0, schema: await registry.validate(subject, schema, false) })
+    let last: Uint8Array | undefined
+    source.unregistered[part] = {
+      hasJustEncoded: (bytes) => bytes === last,
+      register: () => explained(async () => checked(await registry.register(subject, schema)).id),
+    }
+    return { ...writer, encode: (json) => (last = writer.encode(json)) }
+  })
 }
 
 function schemaWriter(
@@ -164,20 +194,9 @@ function missingSubject(subject: string, part: Part): StartFailure {
   )
 }
 
-async function registered(
-  context: CommandContext,
-  registry: RegistryClient,
-  { subject, given, references }: { subject: string; given: string; references: readonly string[] },
-) {
-  if (given === 'latest') return registry.version(subject)
-  if (SCHEMA_ID.test(given)) return registry.schema(Number(given), subject)
-  if (!isSchemaText(given)) {
-    throw usageFailure(
-      `Cannot register ${given}: expected a file that ends in .avsc, .proto or .json.`,
-    )
-  }
-  return registry.register(
-    subject,
-    await withReferences(registry, subject, schemaOfFile(context, given), references),
+function schemaIn(context: CommandContext, file: string) {
+  if (isSchemaText(file)) return schemaOfFile(context, file)
+  throw usageFailure(
+    `Cannot register ${file}: expected a file that ends in .avsc, .proto or .json.`,
   )
 }

@@ -1,88 +1,112 @@
-// Reads a file once before `samsa produce` sends it. Otherwise the records before an error
-// would be sent twice when the user has corrected the file or the options.
+// Checks and encodes a whole file before `samsa produce` sends it. Otherwise the records before an
+// error would be sent twice when the user has corrected the file or the options.
 import { printableLines } from '../../../base/printable.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { asBuffer } from '../../../protocol/records/binary.ts'
-import type { RecordForm } from '../../addons/record-files/form.ts'
-import { CopyError } from '../../addons/record-files/topic-copy.ts'
+import { CopyError, type TopicCopy } from '../../addons/record-files/topic-copy.ts'
+import { idPrefix } from '../../addons/registry/serde/wire.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { DeferredStop } from './deferred-stop.ts'
-import { type FileInputOptions, fileRecords, type ReadOutcome } from './file-input.ts'
-import { lineRecords } from './line-input.ts'
-import { previewContext } from './old-timestamps.ts'
+import type { Encoders } from './encoders.ts'
+import type { ReadOutcome } from './file-input.ts'
+import type { InputRecord } from './sender.ts'
+import type { Finish, Spool } from './spool.ts'
 import { type TopicLimits, violationOf } from './topic-limits.ts'
 
 const PROGRESS_INTERVAL_MS = 2000
 
-/** JSON has no other way to write a zero byte, a schema ID header or a decoded part. */
-const SIGNS_OF_SCHEMA = /\\u0000|"base64"|Schema"|_schema_id"/
+/** What is left to do for a record in the spool. */
+const MARKS = {
+  /** The value is the reason why the line is not sent. */
+  error: 1,
+  /** The key's hash is known only at the end of the dump. */
+  unplaced: 2,
+  /** The schema of the key or the value is registered after the check. */
+  key: 4,
+  value: 8,
+} as const
 
-const SOURCE_PARTITIONS = /"partitions"\s*:\s*(\d+)/g
-
-/** Searching a line costs a fraction of parsing it. */
-function mayChange(line: Uint8Array, partitions: number): boolean {
-  const text = asBuffer(line).toString('latin1')
-  if (!text.includes('"source"')) return false
-  const differs = (match: RegExpExecArray) => Number(match[1]) !== partitions
-  return SIGNS_OF_SCHEMA.test(text) || [...text.matchAll(SOURCE_PARTITIONS)].some(differs)
-}
-
-interface CheckOptions extends Pick<FileInputOptions, 'encoders' | 'copy' | 'lookUpSizeLimit'> {
-  readonly lookUpLimits: () => Promise<TopicLimits>
+export interface CheckOptions {
+  readonly spool: Spool
+  readonly encoders: Encoders
+  readonly copy: TopicCopy
+  readonly limits: TopicLimits
   readonly applyOptions: (record: ProducerRecord) => ProducerRecord
+  /** Whether --partition replaces the partition of every record. */
+  readonly hasFixedPartition: boolean
+  /** With --json, a bad line is only skipped, unless the file is a dump that names its source. */
+  readonly skipsBadLines: boolean
   readonly outcome: ReadOutcome
 }
 
 /**
- * Rejects with StartFailure at the first record that could not be sent. Does nothing unless
- * standard input is a file. `form` is undefined for --json, whose lines are checked only if they
- * name their source and may have a schema or move.
+ * Fills the spool. Rejects with StartFailure at the first record that could not be sent, or if the
+ * rest cannot be read.
  */
 export async function checkFile(
   context: CommandContext,
-  form: RecordForm | undefined,
+  batches: AsyncIterable<Iterable<InputRecord>>,
   options: CheckOptions,
 ): Promise<void> {
-  const preview = previewContext(context)
-  if (preview === undefined) return
-  const { applyOptions, outcome, copy } = options
-  const limits = await options.lookUpLimits()
-  // The key is a cell too, so half of the limit leaves room for it.
-  const maxOmittedBytes = limits.maxBytes / 2
-  const stop = new DeferredStop(preview)
-  const batches = form
-    ? fileRecords(preview, form, { ...options, stop, maxOmittedBytes })
-    : lineRecords(preview, { json: true, 'key-separator': undefined }, options, (line) =>
-        mayChange(line, limits.partitions),
-      )
   const { clock } = context
   let count = 0
   let progressAt = clock.monotonic() + PROGRESS_INTERVAL_MS
   try {
     for await (const batch of batches) {
-      const nowMs = clock.now()
-      for (const { line, record } of batch) {
-        if (record === undefined) continue
-        if (form === undefined && !copy.isUsed) continue
-        count++
-        const problem =
-          'message' in record ? record.message : violationOf(applyOptions(record), limits, nowMs)
-        if (problem === undefined) continue
-        const advice =
-          outcome.hasAdvice || record instanceof CopyError
-            ? ''
-            : '\nTo skip such records, pipe the file into the command.'
-        throw new StartFailure(`Line ${line}: ${printableLines(problem)}${advice}`)
-      }
+      count += checkBatch(batch, options, clock.now())
       if (clock.monotonic() < progressAt) continue
       progressAt = clock.monotonic() + PROGRESS_INTERVAL_MS
       context.error(`${count} records checked so far\n`)
     }
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
-    // Sending reports it.
-    if (form === undefined && !copy.isUsed) return
     throw new StartFailure(`Nothing was sent. ${error.message}`, error.exitCode, error)
+  }
+}
+
+/** Returns the number of records. */
+function checkBatch(batch: Iterable<InputRecord>, options: CheckOptions, nowMs: number): number {
+  const { spool, copy, limits, applyOptions, skipsBadLines } = options
+  const { key: newKeys, value: newValues } = options.encoders.unregistered ?? {}
+  let count = 0
+  for (const { line, record: read } of batch) {
+    if (read === undefined) continue
+    count++
+    const isStrict = !skipsBadLines || copy.isUsed
+    if ('message' in read) {
+      if (isStrict) throw refusal(line, read, options)
+      spool.add(line, { timestamp: 0, key: null, value: Buffer.from(read.message) }, MARKS.error)
+      continue
+    }
+    const record = applyOptions(read)
+    const violation = isStrict ? violationOf(record, limits, nowMs) : undefined
+    if (violation !== undefined) throw refusal(line, new Error(violation), options)
+    let marks = 'isUnplaced' in read && !options.hasFixedPartition ? MARKS.unplaced : 0
+    if (newKeys?.hasJustEncoded(record.key)) marks |= MARKS.key
+    if (newValues?.hasJustEncoded(record.value)) marks |= MARKS.value
+    spool.add(line, record, marks)
+  }
+  return count
+}
+
+function refusal(line: number, problem: Error, { outcome }: CheckOptions): StartFailure {
+  const hasAdvice = outcome.hasAdvice || problem instanceof CopyError
+  const advice = hasAdvice ? '' : '\nTo skip such records, pipe the file into the command.'
+  return new StartFailure(`Line ${line}: ${printableLines(problem.message)}${advice}`)
+}
+
+/**
+ * Registers the file's new schemas, and returns the function that completes its marked records.
+ * Rejects with StartFailure.
+ */
+export async function finisherOf({ encoders, copy }: CheckOptions): Promise<Finish> {
+  const { key: newKeys, value: newValues } = encoders.unregistered ?? {}
+  const keyPrefix = newKeys && idPrefix(await newKeys.register())
+  const valuePrefix = newValues && idPrefix(await newValues.register())
+  return (record, marks) => {
+    if (marks & MARKS.error) return new Error(asBuffer(record.value!).toString())
+    if (marks & MARKS.key) record.key!.set(keyPrefix!)
+    if (marks & MARKS.value) record.value!.set(valuePrefix!)
+    return marks & MARKS.unplaced ? { ...record, partition: copy.place(record.key!) } : record
   }
 }

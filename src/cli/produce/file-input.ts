@@ -26,8 +26,6 @@ export interface FileInputOptions {
   readonly lookUpSizeLimit: () => Promise<number>
   readonly stop: DeferredStop
   readonly outcome?: ReadOutcome
-  /** Lets a table without a schema omit its values up to this size, if they are only checked. */
-  readonly maxOmittedBytes?: number
 }
 
 /** The facts for the closing line, which the reader fills in. */
@@ -44,7 +42,7 @@ export interface ReadOutcome {
 export async function* fileRecords(
   context: CommandContext,
   form: RecordForm,
-  { encoders, copy, lookUpSizeLimit, stop, outcome = {}, maxOmittedBytes }: FileInputOptions,
+  { encoders, copy, lookUpSizeLimit, stop, outcome = {} }: FileInputOptions,
 ): AsyncGenerator<Iterable<InputRecord>> {
   let sizeLimit: number | undefined
   let bytesSinceRecord = 0
@@ -56,7 +54,6 @@ export async function* fileRecords(
     formats:
       form.format === 'avro' ? await import('../../addons/registry/bundled-formats.ts') : undefined,
     schemaTypes: form.format === 'table' ? encoders.writers.value?.columnTypes?.() : undefined,
-    maxOmittedBytes: encoders.writers.value === undefined ? maxOmittedBytes : undefined,
     maxCharacters: MAX_LINE_BYTES,
     maxRecordBytes: () => sizeLimit ?? Infinity,
     onColumns: (names) => (outcome.columns = names),

@@ -24,15 +24,11 @@ interface LineOptions {
   readonly 'key-separator': string | undefined
 }
 
-/**
- * Yields the records of each chunk of input, for input with one record per line. A line that is not
- * wanted counts as blank.
- */
+/** Yields the records of each chunk of input, for input with one record per line. */
 export async function* lineRecords(
   context: CommandContext,
   { json, 'key-separator': written }: LineOptions,
   reading: Pick<FileInputOptions, 'encoders' | 'copy' | 'lookUpSizeLimit'>,
-  isWanted?: (line: Uint8Array) => boolean,
 ): AsyncGenerator<Iterable<InputRecord>> {
   const { encoders, lookUpSizeLimit } = reading
   const separator = written && separatorIn(written)
@@ -40,7 +36,6 @@ export async function* lineRecords(
   let line = 0
   let hasKey = false
   const parse = (bytes: Uint8Array, nowMs: number): ReadRecord['record'] => {
-    if (isWanted?.(bytes) === false) return undefined
     if (json && bytes.length > MAX_UNCHECKED_VALUES) return () => longJsonRecord(bytes)
     if (json) return jsonRecord(bytes, reading, context.clock)
     const record = textRecord(bytes, nowMs)

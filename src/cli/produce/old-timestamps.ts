@@ -1,24 +1,15 @@
-// Fails `samsa produce` if the topic's retention would delete its records at once. That happens on a
-// broker that goes by timestamps, if the newest record of a partition is older than retention.ms.
+// Fails `samsa produce` if the topic's retention would delete its records at once. That happens on
+// a broker that goes by timestamps, if the newest record of a partition is older than retention.ms.
 import { StartFailure } from '../../../base/start-failure.ts'
 import { type Client, listOffsets, type ProducerRecord } from '../../client/index.ts'
 import { partitionFor, type Partitioning } from '../../client/partitioner.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { timestampRetentionMs } from '../../client/admin/retention.ts'
-import type { CommandContext } from '../shared/context.ts'
 import type { Generation } from './generate-options.ts'
 import type { InputRecord } from './sender.ts'
 
-type Batches = AsyncIterable<Iterable<InputRecord>> | Iterable<Iterable<InputRecord>>
+export type Batches = AsyncIterable<Iterable<InputRecord>> | Iterable<Iterable<InputRecord>>
 type ApplyOptions = (record: ProducerRecord) => ProducerRecord
-
-/** Returns a context that reads standard input a second time, in silence, if that is a file. */
-export function previewContext(context: CommandContext): CommandContext | undefined {
-  const input = context.inputFile?.()
-  if (input === undefined) return undefined
-  const stopSignal = () => new Promise<never>(() => undefined)
-  return { ...context, input: () => input, error: () => undefined, stopSignal }
-}
 
 /** Returns a stand-in for the last generated record, which is the newest. */
 export function generatedPreview({ count, rate, startMs }: Generation): Batches | undefined {
@@ -33,9 +24,9 @@ export function generatedPreview({ count, rate, startMs }: Generation): Batches 
  */
 export async function withTimestampCheck(
   { client, topic, partitioning, applyOptions }: Destination,
-  batches: AsyncIterable<Iterable<InputRecord>>,
+  batches: Batches,
   preview: Batches | undefined,
-): Promise<AsyncIterable<Iterable<InputRecord>>> {
+): Promise<Batches> {
   function* noted(check: TimestampCheck, batch: Iterable<InputRecord>): Generator<InputRecord> {
     for (const input of batch) {
       const { record } = input
@@ -44,14 +35,9 @@ export async function withTimestampCheck(
     }
   }
   const before = new TimestampCheck(client, topic, partitioning)
-  try {
-    for await (const batch of preview ?? []) {
-      Array.from(noted(before, batch), () => undefined)
-      if (!(await before.update())) return batches
-    }
-  } catch (error) {
-    // Sending reports the invalid input, with the number of records before it.
-    if (!(error instanceof StartFailure)) throw error
+  for await (const batch of preview ?? []) {
+    Array.from(noted(before, batch), () => undefined)
+    if (!(await before.update())) return batches
   }
   await before.rejectIfExpired('Nothing was sent')
   return (async function* () {

@@ -57,8 +57,8 @@ test('reports skipped rows once, and the progress of a long check', async () => 
   }
   const command = launch(harness, 'produce t --format table', { input, inputFile: input })
   expect((await command.finished()).error.split('\n')).toEqual([
-    '20000 records checked so far',
     'samsa: line 1: Skipping "Title" as a title above line 2.',
+    '20000 records checked so far',
     'samsa: line 20004: Skipping the last row, which has the totals.',
     '20001 records sent to t, with the columns "a", "b"',
     '',

@@ -234,6 +234,7 @@ describe('a cloned file', () => {
       for (const value of values) {
         const planned = await plan(JSON.stringify({ set: { [key]: value } })).catch((error) => {
           if (error.exitCode !== 2) throw error
+          return undefined
         })
         if (planned === undefined) continue
         const { listeners, logDirectories, metadataDirectory } = planned.config

@@ -5,7 +5,8 @@ import { brokerKey, brokerKeyNames } from '../../../src/config/keys/index.ts'
 const SCALAR = { type: ['string', 'number', 'boolean'] }
 const oneOrMany = (item) => ({ anyOf: [item, { type: 'array', items: item }] })
 
-function formOf(name, { type, value, multiple }) {
+function formOf(name, option) {
+  const { type, value, multiple } = option
   if (type === 'boolean') return { type }
   if (value === 'N') return { type: 'integer', minimum: 0, maximum: 65_535 }
   if (value === 'KEY=VALUE') return { $ref: '#/definitions/settings' }

@@ -55,6 +55,7 @@ test('passes credentials to the command and removes them afterwards', async () =
   const machine = {
     names: () => ['localhost'],
     absolute: (path) => path,
+    changeDirectory: () => undefined,
     appendPrivateFile: () => undefined,
     writePrivateFile: (path, text) => void files.set(path, text),
     temporary: () => ({ path: '/tmp/samsa-1', remove: () => removed.push('/tmp/samsa-1') }),
@@ -92,6 +93,7 @@ test("Samsa's commands inside samsa run use its broker, user and CA", async () =
   const machine = {
     names: () => ['localhost'],
     absolute: (path) => path,
+    changeDirectory: () => undefined,
     appendPrivateFile: () => undefined,
     writePrivateFile: inner.addFile,
     temporary: () => ({ path: '/secrets', remove: () => undefined }),

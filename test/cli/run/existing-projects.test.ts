@@ -22,6 +22,7 @@ async function samsaRun(flags, command: (environment, context) => unknown = () =
     machine: {
       names: () => ['localhost'],
       absolute: (file) => file,
+      changeDirectory: () => undefined,
       appendPrivateFile: () => undefined,
       writePrivateFile: () => undefined,
       temporary: () => {

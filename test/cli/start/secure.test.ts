@@ -13,6 +13,7 @@ function machineContext() {
     machine: {
       names: () => ['localhost'],
       absolute: (name) => path.posix.resolve('/home', name),
+      changeDirectory: () => undefined,
       appendPrivateFile: () => undefined,
       writePrivateFile: (name, text) => writeFile(context.fs, name, Buffer.from(text)),
       temporary: () => ({ path: '/tmp', remove: () => undefined }),

@@ -246,7 +246,9 @@ export class RegistryClient {
       this.#firstSeen.set(key, { id, subject, digest })
   }
 
-  /** Returns the latest version number. A subject without a prefix is in the context of `referrer`. */
+  /**
+   * Returns the latest version number. A subject without a prefix is in the context of `referrer`.
+   */
   async latestVersion(subject: string, referrer = ''): Promise<number> {
     const path = `${pathOf(inContextOf(referrer, subject))}/versions/latest`
     return Number((await this.#fetchSchema('GET', path)).version)
@@ -391,8 +393,8 @@ export class RegistryClient {
   }
 
   /** Parses a schema with its references. `isNew` adds the checks that a registry can turn off. */
-  async validate(subject: string, given: SchemaToRegister, isNew: boolean): Promise<void> {
-    await this.#parseSchema(await this.bodyOf(subject, given), subject, isNew)
+  async validate(subject: string, given: SchemaToRegister, isNew: boolean): Promise<Schema> {
+    return (await this.#parseSchema(await this.bodyOf(subject, given), subject, isNew)).schema
   }
 
   /** Returns a schema in the form of the registry's requests. */
