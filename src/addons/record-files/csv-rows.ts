@@ -1,22 +1,7 @@
-// Splits streamed CSV text into rows of cells. A quoted cell can span several lines.
-import { formatErrorAt, MAX_RECORD_CHARACTERS } from './fields.ts'
-
-export interface Cell {
-  readonly text: string
-  readonly isQuoted: boolean
-}
-
-export interface Row {
-  readonly cells: readonly Cell[]
-  /** The line on which the row starts. */
-  readonly line: number
-  /** Whether a cell starts with quotes that were read as part of its text. */
-  readonly hasLiteralQuotes: boolean
-  /** Whether the row follows a byte order mark, as the first row of an appended file can. */
-  readonly startsFile: boolean
-  /** False for a last row that ends with the text, as in a truncated file. */
-  readonly hasLineEnd: boolean
-}
+// Splits streamed CSV into rows of cells. A quoted cell can span several lines.
+import { formatErrorAt, type ImportFormatError, MAX_RECORD_CHARACTERS } from './fields.ts'
+import type { RecordForm } from './form.ts'
+import { type Row, RowRanges } from './row-ranges.ts'
 
 /**
  * Spreadsheets use semicolons in locales with a decimal comma, and tabs when saving as Unicode
@@ -31,182 +16,236 @@ const NEWLINE = 0x0a
 const RETURN = 0x0d
 const SPACE = 0x20
 const QUOTE = 0x22
-const BYTE_ORDER_MARK = 0xfeff
+const BYTE_ORDER_MARK = Buffer.from('\uFEFF')
+
+export interface CsvDialect {
+  /** If empty, each line is one cell. */
+  readonly separator: string
+  readonly quoting?: RecordForm['quoting']
+}
 
 /** Returns the separator that a first line such as `sep=;` declares, as Excel reads it. */
 export function declaredSeparator(line: string): string | undefined {
   return /^"?sep=(.)"?\s*$/i.exec(line)?.[1]
 }
 
-export function isEmptyCell({ text, isQuoted }: Cell): boolean {
-  return !isQuoted && text.trim() === ''
-}
-
-export function trimmedCell(cell: Cell): Cell {
-  return cell.isQuoted ? cell : { text: cell.text.trim(), isQuoted: false }
+/** Many programs write tabs or pipes without any quoting, so a quote can be part of the text. */
+export function mayLackQuoting({ separator, quoting }: CsvDialect): boolean {
+  return quoting === undefined && (separator === '\t' || separator === '|')
 }
 
 export class CsvRows {
-  readonly #separator: number
-  readonly #maxCharacters: number
-  #cells: Cell[] = []
-  #text = ''
-  /** The spaces before and after the quotes of the current cell. */
-  #leadingSpaces = ''
-  #trailingSpaces = ''
-  #hasLiteralQuotes = false
-  #startsFile = false
-  /**
-   * The parser state. 'blank' is a cell that has only spaces so far. 'quote' follows a quote that
-   * either closes the cell or is the first half of an escaped quote.
-   */
-  #state: 'blank' | 'plain' | 'quoted' | 'quote' | 'closed' = 'blank'
-  #line: number
-  #firstLine: number
-  #previous = 0
-  /** The length of the cells in `#cells`. */
-  #characters = 0
+  /** The row that `next` has found. It is valid until the next call of `next` or `push`. */
+  readonly row = new RowRanges()
+  readonly #dialect: CsvDialect
+  readonly #separator: Buffer
+  /** The byte that opens a quoted cell, or -1. */
+  readonly #quote: number
+  readonly #maxBytes: number
+  /** The end of the input in `row.bytes`. A newline follows it, which stops the inner loops. */
+  #end = 0
+  #isLast = false
+  #at = 0
+  #rowStart = 0
+  #cellStart = 0
+  /** The range between the quotes of the current cell. */
+  #textStart = 0
+  #textEnd = 0
+  #hasEscapes = false
+  /** 'row' is between rows, and 'blank' is in a cell that has only spaces so far. */
+  #state: 'row' | 'blank' | 'plain' | 'quoted' | 'closed' | 'done' = 'row'
+  #followsReturn = false
 
-  /** If `separator` is empty, each line is one cell. `line` is the number of the first line. */
-  constructor(separator: string, line: number, maxCharacters = MAX_RECORD_CHARACTERS) {
-    this.#separator = separator === '' ? -1 : separator.charCodeAt(0)
-    this.#line = this.#firstLine = line
-    this.#maxCharacters = maxCharacters
+  /** `line` is the number of the first line. */
+  constructor(dialect: CsvDialect, line: number, maxBytes = MAX_RECORD_CHARACTERS) {
+    this.#dialect = dialect
+    this.#separator = Buffer.from(dialect.separator || '\n')
+    this.#quote = dialect.quoting === 'none' ? -1 : QUOTE
+    this.#maxBytes = maxBytes
+    this.row.lastLine = line - 1
   }
 
-  /** Yields the rows that the text completes. Throws ImportFormatError. */
-  *push(piece: string, isLast: boolean): Generator<Row> {
-    for (let at = 0; at < piece.length;) {
-      if (this.#state === 'quoted') {
-        at = this.#readQuoted(piece, at)
-        continue
+  /** Yields copies of the rows that the text completes. Throws ImportFormatError. */
+  *rowsIn(text: string, isLast: boolean): Generator<Row> {
+    this.push(Buffer.from(text), isLast)
+    while (this.next()) yield this.row.toRow()
+  }
+
+  /** Adds whole UTF-8 characters. They are copied, because quotes are unescaped in place. */
+  push(chunk: Buffer, isLast: boolean): void {
+    const { row } = this
+    const shift = this.#state === 'row' ? this.#at : this.#rowStart
+    const kept = this.#end - shift
+    const old = row.bytes
+    if (kept + chunk.length >= old.length) row.bytes = Buffer.alloc(2 * kept + chunk.length + 1)
+    if (shift > 0 || row.bytes !== old) old.copy(row.bytes, 0, shift, this.#end)
+    for (let i = 0; i < row.count; i++) {
+      row.starts[i]! -= shift
+      row.ends[i]! -= shift
+    }
+    this.#at -= shift
+    this.#cellStart -= shift
+    this.#textStart -= shift
+    this.#textEnd -= shift
+    this.#rowStart = 0
+    this.#end = kept + chunk.copy(row.bytes, kept)
+    row.bytes[this.#end] = NEWLINE
+    this.#isLast = isLast
+  }
+
+  /** Reads the next row, or returns false if it is incomplete. Throws ImportFormatError. */
+  next(): boolean {
+    if (this.#state === 'done' || (this.#state === 'row' && !this.#startRow())) return false
+    const { row } = this
+    while (this.#readCell()) {
+      const at = this.#at
+      const byte = row.bytes[at]
+      if (byte === NEWLINE || byte === RETURN) {
+        row.hasLineEnd = at < this.#end
+        this.#followsReturn = byte === RETURN
+        this.#state = row.hasLineEnd ? 'row' : 'done'
+        this.#at = at + 1
+        return true
       }
-      const code = piece.charCodeAt(at)
-      const isCrlf = code === NEWLINE && this.#previous === RETURN
-      this.#previous = code
-      if (code === RETURN || code === NEWLINE) {
-        if (!isCrlf) yield this.#endRow(true)
-        at++
-      } else if (code === BYTE_ORDER_MARK && this.#isAtRowStart()) {
-        this.#startsFile = true
-        at++
-      } else at = this.#readUnquoted(piece, at)
+      if (row.count === MAX_CELLS) throw this.#tooLarge(`has more than ${MAX_CELLS} cells`)
+      this.#at = this.#cellStart = at + this.#separator.length
+      this.#state = 'blank'
     }
-    const isTooLong =
-      this.#characters + this.#text.length + this.#trailingSpaces.length > this.#maxCharacters
-    if (this.#state === 'quoted' && (isLast || isTooLong)) {
-      throw formatErrorAt(this.#firstLine, 'a quoted cell has no closing quote')
-    }
-    if (isTooLong) {
-      const why = `the row is longer than the limit of ${this.#maxCharacters} characters`
-      throw formatErrorAt(this.#firstLine, why)
-    }
-    if (isLast) yield this.#endRow(false)
+    const isTooLong = this.#end - this.#rowStart > this.#maxBytes
+    if (this.#state === 'quoted' && (this.#isLast || isTooLong))
+      throw this.#quoteError('a quoted cell has no closing quote')
+    if (isTooLong) throw this.#tooLarge(`is longer than the limit of ${this.#maxBytes} bytes`)
+    return false
   }
 
-  #isAtRowStart(): boolean {
-    return this.#state === 'blank' && this.#cells.length === 0 && this.#text === ''
+  #startRow(): boolean {
+    const { row } = this
+    if (this.#followsReturn && this.#at < this.#end) {
+      this.#followsReturn = false
+      if (row.bytes[this.#at] === NEWLINE) this.#at++
+    }
+    if (this.#at === this.#end && !this.#isLast) return false
+    row.count = 0
+    row.line = ++row.lastLine
+    row.hasLiteralQuotes = row.startsFile = false
+    while (startsWith(row.bytes, this.#at, BYTE_ORDER_MARK)) {
+      row.startsFile = true
+      this.#at += BYTE_ORDER_MARK.length
+    }
+    this.#rowStart = this.#cellStart = this.#at
+    this.#state = 'blank'
+    return true
   }
 
-  /** Reads up to the next single quote, and returns the index after it. */
-  #readQuoted(piece: string, from: number): number {
-    let at = from
-    let hasEscapes = false
-    for (; at < piece.length; at++) {
-      const code = piece.charCodeAt(at)
-      if (code === RETURN || (code === NEWLINE && this.#previous !== RETURN)) this.#line++
-      this.#previous = code
-      if (code !== QUOTE) continue
-      if (piece.charCodeAt(at + 1) !== QUOTE) break
-      hasEscapes = true
+  /** Adds a cell to the row, and stops at the byte after it. Returns false if it needs input. */
+  #readCell(): boolean {
+    const { row } = this
+    const { bytes } = row
+    const separator = this.#separator[0]!
+    if (this.#state === 'blank') {
+      let at = this.#at
+      if (separator !== SPACE) while (bytes[at] === SPACE) at++
+      if (!this.#advance(at)) return false
+      if (bytes[at] === this.#quote) {
+        this.#at = this.#textStart = at + 1
+        this.#hasEscapes = false
+        this.#state = 'quoted'
+      } else this.#state = 'plain'
+    }
+    if (this.#state === 'quoted' && !this.#readQuoted()) return false
+    if (this.#state === 'closed') {
+      let at = this.#at
+      while (bytes[at] !== separator && (bytes[at] === SPACE || bytes[at] === TAB)) at++
+      if (!this.#advance(at)) return false
+      if (this.#endsCell(at)) {
+        row.add(this.#textStart, this.#hasEscapes ? this.#unescape() : this.#textEnd, true)
+        return true
+      }
+      this.#keepQuotes()
+    }
+    let at = this.#at
+    for (; ; at++) {
+      const byte = bytes[at]!
+      if ((byte === separator || byte <= RETURN) && this.#endsCell(at)) break
+    }
+    if (!this.#advance(at)) return false
+    row.add(this.#cellStart, at, false)
+    return true
+  }
+
+  /** Moves to a position. Returns false if its byte has yet to arrive. */
+  #advance(at: number): boolean {
+    this.#at = at
+    return at < this.#end || this.#isLast
+  }
+
+  #endsCell(at: number): boolean {
+    const { bytes } = this.row
+    return bytes[at] === NEWLINE || bytes[at] === RETURN || startsWith(bytes, at, this.#separator)
+  }
+
+  /** Reads up to the closing quote. Returns false if it has not arrived. */
+  #readQuoted(): boolean {
+    const { row } = this
+    const { bytes } = row
+    const end = this.#end
+    let at = this.#at
+    for (; at < end; at++) {
+      const byte = bytes[at]!
+      if (byte > QUOTE) continue
+      if (byte === RETURN || (byte === NEWLINE && bytes[at - 1] !== RETURN)) row.lastLine++
+      if (byte !== QUOTE) continue
+      // The next chunk can start with the second half of an escaped quote.
+      if (!this.#advance(at + 1)) break
+      if (bytes[at + 1] !== QUOTE) {
+        this.#textEnd = at
+        this.#state = 'closed'
+        return true
+      }
+      this.#hasEscapes = true
       at++
     }
-    const text = piece.slice(from, at)
-    // `join` returns a flat string. Appending each quote would take 32 bytes of heap for each.
-    this.#text += hasEscapes ? text.split('""').join('"') : text
-    if (at < piece.length) this.#state = 'quote'
-    return at + 1
+    this.#at = at
+    return false
   }
 
-  /** Reads at least one character, and returns the index of the next. */
-  #readUnquoted(piece: string, from: number): number {
-    const code = piece.charCodeAt(from)
-    const state = this.#state
-    if (code === this.#separator) this.#endCell()
-    else if (code === QUOTE && (state === 'blank' || state === 'quote')) {
-      if (state === 'blank') this.#leadingSpaces = this.#text
-      this.#text = state === 'blank' ? '' : `${this.#text}"`
-      this.#state = 'quoted'
-    } else if (state === 'blank' || state === 'plain') return this.#readPlain(piece, from)
-    else if (code === SPACE || code === TAB) {
-      this.#trailingSpaces += piece[from]!
-      this.#state = 'closed'
-    } else {
-      this.#restoreQuotes()
-      return this.#readPlain(piece, from)
+  /** Replaces each pair of quotes with one, and returns the new end of the text. */
+  #unescape(): number {
+    const { bytes } = this.row
+    let to = this.#textStart
+    for (let from = to; from < this.#textEnd; from++) {
+      if ((bytes[to++] = bytes[from]!) === QUOTE) from++
     }
-    return from + 1
+    return to
   }
 
-  /**
-   * Handles text after a closing quote. Many programs write tabs or pipes without any quoting, so
-   * there the quotes are part of the text, unless they enclose the end of a cell.
-   */
-  #restoreQuotes(): void {
-    const separator = String.fromCharCode(this.#separator)
+  /** Handles text after a closing quote, which shows that the quotes are part of the text. */
+  #keepQuotes(): void {
+    const { row } = this
     if (
-      !/[\t|]/.test(separator) ||
-      this.#text.includes(separator) ||
-      this.#line > this.#firstLine
+      !mayLackQuoting({ separator: this.#dialect.separator }) ||
+      row.bytes.subarray(this.#textStart, this.#textEnd).includes(this.#separator) ||
+      row.lastLine > row.line
     ) {
-      throw formatErrorAt(
-        this.#firstLine,
+      throw this.#quoteError(
         'a cell that contains quotes must be enclosed in quotes, with each inner quote doubled',
       )
     }
-    this.#text = `${this.#leadingSpaces}"${this.#text.replaceAll('"', '""')}"${this.#trailingSpaces}`
-    this.#trailingSpaces = ''
     this.#state = 'plain'
-    this.#hasLiteralQuotes = true
+    row.hasLiteralQuotes = true
   }
 
-  #readPlain(piece: string, from: number): number {
-    let at = from
-    let isBlank = this.#state === 'blank'
-    for (; at < piece.length; at++) {
-      const code = piece.charCodeAt(at)
-      if (code === this.#separator || code === NEWLINE || code === RETURN) break
-      if (isBlank && code === QUOTE) break
-      isBlank &&= code === SPACE
-    }
-    this.#text += piece.slice(from, at)
-    this.#state = isBlank ? 'blank' : 'plain'
-    return at
+  #quoteError(why: string): ImportFormatError {
+    const fix = mayLackQuoting(this.#dialect) ? ({ quoting: 'none' } as const) : undefined
+    return formatErrorAt(this.row.line, why, fix).with({ code: 'quotes' })
   }
 
-  #endCell(): void {
-    const isQuoted = this.#state !== 'blank' && this.#state !== 'plain'
-    if (this.#cells.push({ text: this.#text, isQuoted }) > MAX_CELLS) {
-      throw formatErrorAt(this.#firstLine, `the row has more than ${MAX_CELLS} cells`)
-    }
-    this.#characters += this.#text.length
-    this.#text = this.#trailingSpaces = ''
-    this.#state = 'blank'
+  #tooLarge(why: string): ImportFormatError {
+    return formatErrorAt(this.row.line, `the row ${why}`).with({ code: 'row-size' })
   }
+}
 
-  #endRow(hasLineEnd: boolean): Row {
-    this.#endCell()
-    const row = {
-      cells: this.#cells,
-      line: this.#firstLine,
-      hasLiteralQuotes: this.#hasLiteralQuotes,
-      startsFile: this.#startsFile,
-      hasLineEnd,
-    }
-    this.#hasLiteralQuotes = this.#startsFile = false
-    this.#cells = []
-    this.#characters = 0
-    this.#firstLine = ++this.#line
-    return row
-  }
+function startsWith(bytes: Buffer, at: number, prefix: Buffer): boolean {
+  for (let i = 0; i < prefix.length; i++) if (bytes[at + i] !== prefix[i]) return false
+  return true
 }

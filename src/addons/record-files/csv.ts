@@ -1,14 +1,7 @@
 // Parses records from CSV, whether it was exported by the console, saved by a spreadsheet or
 // written by hand.
 import { BASE64, type Content, FORMULA, type RecordDraft } from './content.ts'
-import {
-  type Cell,
-  CsvRows,
-  declaredSeparator,
-  isEmptyCell,
-  SEPARATORS,
-  trimmedCell,
-} from './csv-rows.ts'
+import { CsvRows, declaredSeparator, SEPARATORS } from './csv-rows.ts'
 import { checkIsComplete, downloadedHeadersIn, isDownload } from './downloads.ts'
 import { type Warn, warningOnce } from './entry.ts'
 import {
@@ -23,6 +16,7 @@ import {
   ImportFormatError,
 } from './fields.ts'
 import { JoinedTables } from './joined-tables.ts'
+import { type Cell, isEmptyCell, trimmedCell } from './row-ranges.ts'
 
 /** The file's format, as detected from its header row. */
 export interface CsvHead {
@@ -90,11 +84,11 @@ export function csvRecords(
   const twice = names.find((name, i) => FIELDS.has(name) && names.indexOf(name) !== i)
   if (twice !== undefined) throw new ImportFormatError(`The file has two columns named ${twice}.`)
   const joined = new JoinedTables(head.titles, warn)
-  const rows = new CsvRows(head.separator, head.line + 1)
+  const rows = new CsvRows(head, head.line + 1)
   const isDownloaded = isDownload(head.titles)
   const warnOnce = warningOnce(warn)
   return function* (piece, isLast) {
-    for (const row of rows.push(piece, isLast)) {
+    for (const row of rows.rowsIn(piece, isLast)) {
       if (row.cells.every(isEmptyCell)) continue
       const cells = joined.cellsOf({ ...row, cells: trimPadding(row.cells, head) })
       if (cells === undefined) continue

@@ -32,11 +32,6 @@ export type Warn = (message: string, line: number) => void
 
 /** A message can quote the file, so a file could cause a different one on each line. */
 const MAX_WARNINGS = 100
-const TOTAL_WORDS =
-  '(grand )?total(s|e|es| g[e\u00E9]n[e\u00E9]ral)?|sum(me|a|ma)?|' +
-  'gesamt(summe|ergebnis)?|insgesamt|totaal|somme|razem'
-const TOTAL_LABEL = new RegExp(String.raw`^\s*(${TOTAL_WORDS}) ?:?\s*$`, 'i')
-const MAX_LABEL_LENGTH = 40
 const NULL_MARKER = /^(#?N\/?A|<NA>|NULL|None|Na[NT]|\\N|\?)$/i
 
 /** Returns the result of `read`, or its format error with the line number. */
@@ -47,18 +42,6 @@ export function orError<Item>(line: number, read: () => Item): Item | ImportForm
     if (error instanceof ImportFormatError) return error
     throw error
   }
-}
-
-/** Whether a cell is the label of a spreadsheet's row of sums. */
-export function isTotalLabel(text: string): boolean {
-  return TOTAL_LABEL.test(text)
-}
-
-/** Whether a cell is such a label, or a longer one such as "Account Total". */
-export function mentionsTotal(text: string): boolean {
-  return (
-    isTotalLabel(text) || (text.length <= MAX_LABEL_LENGTH && /\b(totals?|summe)\b/i.test(text))
-  )
 }
 
 /** Whether a trimmed cell is what R, pandas, a database or a spreadsheet writes for no value. */

@@ -7,6 +7,17 @@ import type { RecordForm } from './form.ts'
 import { parseExact, textOfExact } from '../../../base/exact-json.ts'
 import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
 
+/** Why a row of a table is not a record. */
+export type RowErrorCode =
+  | 'cell'
+  | 'comment'
+  | 'note'
+  | 'quotes'
+  | 'row-size'
+  | 'row-width'
+  | 'second-header'
+  | 'totals'
+
 /** Thrown if a file or one of its records has an invalid format. */
 export class ImportFormatError extends Error {
   /** The line of the invalid record, if the error concerns one. */
@@ -17,6 +28,7 @@ export class ImportFormatError extends Error {
   readonly otherFix: RecordForm | undefined
   /** Why a JSON item is not a record. */
   readonly problem: RecordProblem | undefined = undefined
+  readonly code: RowErrorCode | undefined = undefined
   /** The message without its line number, for callers that print the line in front. */
   readonly withoutLine: string = this.message
 
@@ -28,7 +40,7 @@ export class ImportFormatError extends Error {
   }
 
   /** Returns a copy with the given fields replaced. */
-  with(fields: Partial<Pick<this, 'fix' | 'problem' | 'withoutLine'>>): ImportFormatError {
+  with(fields: Partial<Pick<this, 'code' | 'fix' | 'problem' | 'withoutLine'>>): ImportFormatError {
     return Object.assign(new ImportFormatError(this.message), this, fields)
   }
 }
@@ -59,9 +71,13 @@ export function withLineNumber<Result>(line: number, read: () => Result): Result
     return read()
   } catch (error) {
     if (!(error instanceof ImportFormatError)) throw error
-    const { message, fix, otherFix, problem } = error
-    throw formatErrorAt(line, message, fix, otherFix).with({ problem })
+    throw errorAtLine(line, error)
   }
+}
+
+export function errorAtLine(line: number, error: ImportFormatError): ImportFormatError {
+  const { message, fix, otherFix, problem, code } = error
+  return formatErrorAt(line, message, fix, otherFix).with({ problem, code })
 }
 
 export function formatErrorAt(

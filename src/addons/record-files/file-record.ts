@@ -25,8 +25,8 @@ export interface FileRecord extends RecordTime {
   readonly avro?: { readonly schema: string; readonly bytes: Uint8Array }
 }
 
-const NO_FIELD: ParsedField = { bytes: null, json: undefined, isDecoded: false }
-const NO_HEADERS: FileRecord['headers'] = []
+export const NO_FIELD: ParsedField = { bytes: null, json: undefined, isDecoded: false }
+export const NO_HEADERS: FileRecord['headers'] = []
 
 /** Parses a JSON object in Samsa's own record format. `isLoose` accepts more forms of fields. */
 export function recordOfJson(
@@ -78,23 +78,26 @@ export function recordOfEntry(
 
 function fieldOf(part: Part): ParsedField {
   if (part === null) return NO_FIELD
-  if ('text' in part) return new TextField(part.text)
+  if ('text' in part) return new Utf8Field(Buffer.from(part.text), false, part.text)
   return { bytes: bytesOf(part), json: 'json' in part ? part.json : undefined, isDecoded: false }
 }
 
-/** Most text is not encoded with a schema, so its JSON is created only on demand. */
-class TextField implements ParsedField {
+/** Most records are not encoded with a schema, so the JSON text is created only on demand. */
+export class Utf8Field implements ParsedField {
   readonly bytes: Buffer
   readonly isDecoded = false
-  readonly #text: string
+  readonly #isJson: boolean
+  #text: string | undefined
 
-  constructor(text: string) {
+  constructor(bytes: Buffer, isJson: boolean, text?: string) {
+    this.bytes = bytes
+    this.#isJson = isJson
     this.#text = text
-    this.bytes = Buffer.from(text)
   }
 
   get json(): string {
-    return JSON.stringify(this.#text)
+    this.#text ??= this.bytes.toString()
+    return this.#isJson ? this.#text : JSON.stringify(this.#text)
   }
 }
 

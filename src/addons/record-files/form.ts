@@ -18,6 +18,8 @@ export const TIMESTAMP_UNITS = ['s', 'ms', 'us', 'ns'] as const
 export type TimestampUnit = (typeof TIMESTAMP_UNITS)[number]
 export const DATE_ORDERS = ['dmy', 'mdy'] as const
 export type DateOrder = (typeof DATE_ORDERS)[number]
+export const QUOTINGS = ['csv', 'none'] as const
+export const EXTRA_ROWS = ['load', 'skip'] as const
 
 export interface RecordForm {
   readonly format?: Format
@@ -33,6 +35,10 @@ export interface RecordForm {
   /** 0 means that the table has no header row. */
   readonly headerLine?: number
   readonly separator?: string
+  /** With 'none', a quote in a table is text like any other character. */
+  readonly quoting?: (typeof QUOTINGS)[number]
+  /** What happens to rows that look like totals, notes or comments. By default, they are errors. */
+  readonly extraRows?: (typeof EXTRA_ROWS)[number]
   readonly decimal?: '.' | ','
   /** Whether the day or the month comes first in a date such as 1/2/2026. */
   readonly dateOrder?: DateOrder
@@ -55,6 +61,8 @@ const APPLIES_TO: Readonly<Record<FormOption, readonly Format[]>> = {
   columns: ['table'],
   headerLine: ['table'],
   separator: ['table'],
+  quoting: ['table'],
+  extraRows: ['table'],
   decimal: ['table'],
   dateOrder: WITH_FIELDS,
   keySeparator: ['lines'],
@@ -125,6 +133,10 @@ function parseOption(option: FormOption, text: string, fail: (expected: string) 
       return oneOf(TIMESTAMP_UNITS)
     case 'dateOrder':
       return oneOf(DATE_ORDERS)
+    case 'quoting':
+      return oneOf(QUOTINGS)
+    case 'extraRows':
+      return oneOf(EXTRA_ROWS)
     case 'decimal':
       return text === '.' || text === ',' ? text : fail("'.' or ','")
     case 'headerLine':

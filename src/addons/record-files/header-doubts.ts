@@ -1,11 +1,11 @@
 // Rejects a table whose first row may not be its header. A wrong header would misname every field,
 // and lose or invent a record. Each error offers the options for both readings, the likelier first.
 import { maxOf } from '../../../base/arrays.ts'
-import type { Cell, Row } from './csv-rows.ts'
 import { excerpt, isNullMarker, listOfNames } from './entry.ts'
 import { ImportFormatError, isoDateIn } from './fields.ts'
 import type { RecordForm } from './form.ts'
 import { relativeMsIn } from './record-time.ts'
+import type { Cell, Row } from './row-ranges.ts'
 
 /** The first rows of a table, without empty ones. */
 export interface TableSample {
@@ -21,6 +21,8 @@ export const SEPARATED_BY_SPACES = 'The columns seem to be separated by spaces.'
 const NUMBER_OR_DATE = /^[-+]?[$\u20AC\u00A3]?\.?\d[\d.,:/T Z+-]*(e[-+]?\d+|[%\u20AC]|[ap]m|UTC)?$/i
 const OTHER_DATA = /^(true|false|[\da-f]{8}-[\da-f-]{27}|\w+:\/\/\S+|[\w.+-]+@[\w-]+\.[\w.-]+)$/i
 const YEAR = /^(1[89]|2[01])\d\d($|[-/])|^\d\d?[./-]\d\d?[./-]\d+$/
+/** A word for a missing value is neither a title nor a unit. */
+const MISSING = /^(unknown|missing|n\.a\.)$/i
 const MAX_TITLES = 10
 const MAX_DATA_LENGTH = 200
 
@@ -79,6 +81,25 @@ export function checkUnique(names: readonly string[], line: number): void {
   )
 }
 
+/** Appends _2, _3 and so on to repeated titles, and reports each new name. */
+export function numberedTitles(
+  titles: readonly string[],
+  notify: (notice: string) => void,
+): string[] {
+  const taken = new Set(titles)
+  const counts = new Map<string, number>()
+  return titles.map((title) => {
+    let count = (counts.get(title) ?? 0) + 1
+    while (count > 1 && taken.has(`${title}_${count}`)) count++
+    counts.set(title, count)
+    if (title === '' || count === 1) return title
+    const name = `${title}_${count}`
+    taken.add(name)
+    notify(`Another column is named ${excerpt(title)}, so this one is ${excerpt(name)}.`)
+    return name
+  })
+}
+
 /** Rejects a single column whose lines all have the same number of words, some of them data. */
 export function checkIsOneColumn({ first, rest }: TableSample): void {
   const lines = [first, ...rest].map(({ cells }) => cells[0]!.text.trim())
@@ -100,6 +121,11 @@ export function checkIsOneColumn({ first, rest }: TableSample): void {
 
 export function hasData({ cells }: Pick<Row, 'cells'>): boolean {
   return cells.some(({ text }) => isData(text.trim()))
+}
+
+/** In a sentence, a space follows each comma. */
+export function isProse({ cells }: Row): boolean {
+  return cells.length > 1 && cells.slice(1).every(({ text }) => text.startsWith(' '))
 }
 
 export function titlesOf({ cells }: Row): string[] {
@@ -154,11 +180,12 @@ function checkLaterHeader({ first, rest }: TableSample): void {
     ...(needsNames && { columns: usableNames(names) }),
   }
   const columns = dataColumnsOf(rest.slice(at + 1))
-  // A single word among numbers, as in a list of settings, is more often a value than a unit.
+  // A row of units has no text for the other columns. A single word is more often a value.
   const isLikelyRecord =
     at === 0 &&
     !hasData(first) &&
-    columns.length === 1 &&
+    (columns.length === 1 || (columns.length > 0 && columns.length < first.cells.length)) &&
+    new Set(titlesOf(first)).size === first.cells.length &&
     last.cells.length === first.cells.length &&
     [first, last].every((row) => filledCount(row) === row.cells.length)
   const fixes = [fix, { headerLine: first.line }]
@@ -193,14 +220,41 @@ function laterHeadersIn(first: Row, rest: readonly Row[]): Row[] {
     (row) => !hasData(row) && columns.some((i) => isWord(row.cells[i])) && !isRepeated(row),
   )
   if (worded.length > 0) return worded
-  // A header has a title for each column, except perhaps the first.
+  // A header has a title for each column, except perhaps the first or the last. An empty line
+  // that only this row has below it suggests a title.
   const typical = median(body.map(filledCount))
-  const count = filledCount(first) + Number(first.cells[0]!.text.trim() === '')
+  const isApart = (rest[0]?.line ?? 0) > first.line + 1 && !isDoubleSpaced(rest)
+  const lacksLast =
+    !isApart &&
+    filledCount(first) > 1 &&
+    first.cells.length === typical &&
+    titlesOf(first).at(-1) === ''
+  const count = filledCount(first) + Number(lacksLast || first.cells[0]!.text.trim() === '')
   const fuller = count < typical ? rest.find((row) => filledCount(row) >= typical) : undefined
   return fuller !== undefined && (!hasData(fuller) || count <= typical / 2) ? [fuller] : []
 }
 
+/** Whether an empty line follows each row, as when a program writes CR CR LF. */
+export function isDoubleSpaced(rows: readonly Row[]): boolean {
+  return rows.length > 1 && rows.slice(1).every(({ line }, i) => line > rows[i]!.line + 1)
+}
+
+/** Whether the row's only data are evenly spaced years, above values that are not years. */
+function hasYearTitles(row: Row, below: readonly Row[]): boolean {
+  const titles = titlesOf(row)
+  const columns = [...titles.keys()].filter((i) => isData(titles[i]!))
+  const years = columns.map((i) => Number(titles[i]))
+  const step = years[1]! - years[0]!
+  return (
+    (years.length > 2 ? step !== 0 : Math.abs(step) === 1) &&
+    years.every((year, i) => YEAR.test(`${year}`) && year === years[0]! + i * step) &&
+    below.length > 0 &&
+    !columns.every((i) => YEAR.test(below[0]!.cells[i]?.text.trim() ?? ''))
+  )
+}
+
 function checkIsNotData({ first, rest }: TableSample): void {
+  if (hasYearTitles(first, rest)) return
   const data = titlesOf(first).find(isData)
   if (data === undefined && !recursBelow(first, rest)) return
   const sign =
@@ -252,7 +306,8 @@ export function isData(text: string): boolean {
 
 export function isWord(cell: Cell | undefined): boolean {
   const text = cell?.text.trim() ?? ''
-  if (isData(text) || isNullMarker(text) || relativeMsIn(text) !== undefined) return false
+  if (isData(text) || isNullMarker(text) || MISSING.test(text) || relativeMsIn(text) !== undefined)
+    return false
   return /[\p{L}\p{Sc}%\u00B0]/u.test(text)
 }
 

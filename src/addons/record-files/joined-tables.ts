@@ -1,32 +1,65 @@
 // Handles the header rows in the middle of CSV files that were concatenated.
 //
-// A repeated header is skipped, and may change the order of the columns.
-import type { Cell, Row } from './csv-rows.ts'
+// A repeated header is skipped. A header can also change the order of the columns, but in a table
+// such a row could be a record, so there it needs a byte order mark or the option extraRows.
 import { listOfNames, type Warn, warningOnce } from './entry.ts'
 import { formatErrorAt, ImportFormatError } from './fields.ts'
+import type { RecordForm } from './form.ts'
+import { type Cell, mayBeSpace, type Row, RowRanges } from './row-ranges.ts'
 
 export class JoinedTables {
   readonly #titles: readonly string[]
   readonly #names: readonly string[]
   readonly #known: ReadonlySet<string>
-  /** The lengths of the titles, which are faster to look up for each row. */
-  readonly #lengths: ReadonlySet<number>
+  /** Marks the length and the first byte of each title, so that most rows need not be decoded. */
+  readonly #shapes = new Uint8Array(1 << 16)
+  /** The columns in which a title marks a possible header. */
+  readonly #watched: readonly number[]
   readonly #warn: Warn
-  readonly #headerLine: number | 'declared' | undefined
+  readonly #form: RecordForm | undefined
   /** The position of each column in the current file, if that file has a different header row. */
   #order: readonly number[] | undefined
 
-  /**
-   * `titles` are the cells of the first header row. `headerLine` is its line, if the user can declare
-   * it. After that, a row that only resembles a header is a record.
-   */
-  constructor(titles: readonly string[], warn: Warn, headerLine?: number | 'declared') {
-    this.#headerLine = headerLine
+  /** `titles` are the cells of the first header row. Only the format table has a `form`. */
+  constructor(titles: readonly string[], warn: Warn, form?: RecordForm) {
+    this.#form = form
     this.#titles = titles
     this.#names = namesOf(titles)
     this.#known = new Set(this.#names.filter((name) => name !== ''))
-    this.#lengths = new Set(titles.map(({ length }) => length))
+    this.#watched = [
+      0,
+      Math.max(
+        1,
+        titles.findIndex((title) => title !== ''),
+      ),
+    ]
+    for (const title of titles) {
+      for (const spelling of [title, title.toLowerCase(), title.toUpperCase()]) {
+        const bytes = Buffer.from(spelling)
+        this.#shapes[shapeOf(bytes, 0, bytes.length)] = 1
+      }
+    }
     this.#warn = warningOnce(warn)
+  }
+
+  /** Like `cellsOf`, but returns the same ranges if the order of the columns is unchanged. */
+  rangesOf(ranges: RowRanges): RowRanges | undefined {
+    if (this.#order === undefined && !this.#mayBeHeader(ranges)) return ranges
+    const row = ranges.toRow()
+    const cells = this.cellsOf(row)
+    if (cells === undefined) return undefined
+    return cells === row.cells ? ranges : RowRanges.of(cells, row.line)
+  }
+
+  #mayBeHeader({ bytes, starts, ends, count, startsFile }: RowRanges): boolean {
+    for (const i of this.#watched) {
+      if (i >= count || starts[i] === ends[i]) continue
+      const start = starts[i]!
+      const end = ends[i]!
+      if (this.#shapes[shapeOf(bytes, start, end)] === 1) return true
+      if (mayBeSpace(bytes, start) || bytes[end - 1]! <= SPACE) return true
+    }
+    return startsFile
   }
 
   /**
@@ -39,14 +72,18 @@ export class JoinedTables {
     const order = this.#order
     if (order === undefined) return cells
     if (cells.length < order.length) {
-      throw formatErrorAt(line, `the row has only ${cells.length} of ${order.length} cells`)
+      throw formatErrorAt(line, `the row has only ${cells.length} of ${order.length} cells`).with({
+        code: 'row-width',
+      })
     }
     return cells.map((_, i) => cells[order[i] ?? i]!)
   }
 
   #takeHeader(row: Row): boolean {
     const { cells, line, startsFile } = row
-    const isRepeated = this.#titles.every((title, i) => title === cells[i]?.text.trim())
+    const isRepeated =
+      this.#titles.every((title, i) => title === cells[i]?.text.trim()) &&
+      cells.slice(this.#titles.length).every(({ text }) => text.trim() === '')
     // In a single column, a value can equal the title.
     if (this.#titles.length === 1 && !startsFile) {
       if (isRepeated) this.#doubt(line)
@@ -58,8 +95,7 @@ export class JoinedTables {
   }
 
   #isTitle(cell: Cell | undefined): boolean {
-    const text = cell?.text.trim() ?? ''
-    return this.#lengths.has(text.length) && this.#known.has(text.toLowerCase())
+    return this.#known.has(cell?.text.trim().toLowerCase() ?? '')
   }
 
   #takeChangedHeader({ cells, line, startsFile }: Row): boolean {
@@ -67,6 +103,17 @@ export class JoinedTables {
     const names = namesOf(titles)
     const order = orderOf(this.#titles, titles) ?? orderOf(this.#names, names)
     if (order !== undefined) {
+      const choice = startsFile || this.#form === undefined ? 'skip' : this.#form.extraRows
+      if (choice === 'load') return false
+      if (choice === undefined) {
+        throw new ImportFormatError(
+          `${POSSIBLE_HEADER} Choose whether to skip it and follow its order of columns, or to ` +
+            'load it as a record.',
+          line,
+          { extraRows: 'skip' },
+          { extraRows: 'load' },
+        ).with({ code: 'second-header' })
+      }
       this.#order = order
       this.#warn(
         `Reading this row as a new header row, with the columns ${listOfNames(titles)}.`,
@@ -80,7 +127,7 @@ export class JoinedTables {
         `Another file starts here, with the columns ${listOfNames(titles)} instead of ` +
           `${listOfNames(this.#titles)}. Load the files separately.`,
         line,
-      )
+      ).with({ code: 'second-header' })
     }
     const hasNumber = names.some((name) => /^-?\d/.test(name) && !this.#known.has(name))
     if (!hasNumber && (startsFile || shared >= Math.max(2, names.length / 2))) this.#doubt(line)
@@ -88,20 +135,25 @@ export class JoinedTables {
   }
 
   #doubt(line: number): void {
-    const headerLine = this.#headerLine
-    if (headerLine === 'declared')
+    const form = this.#form
+    if (form?.extraRows === 'load') return
+    if (form?.headerLine !== undefined)
       return this.#warn(`${POSSIBLE_HEADER} It is read as a record.`, line)
-    const fix = headerLine === undefined ? undefined : { headerLine }
-    const advice = fix === undefined ? 'write the records as JSON' : 'set the header line'
+    const advice = form === undefined ? 'write the records as JSON' : 'load such rows'
     throw new ImportFormatError(
       `${POSSIBLE_HEADER} If it is, load the files separately. If it is a record, ${advice}.`,
       line,
-      fix,
-    )
+      form && { extraRows: 'load' },
+    ).with({ code: 'second-header' })
   }
 }
 
 const POSSIBLE_HEADER = 'This row may be the header row of an appended file.'
+const SPACE = 0x20
+
+function shapeOf(bytes: Buffer, start: number, end: number): number {
+  return (((end - start) & 0xff) << 8) | (bytes[start] ?? 0)
+}
 
 function namesOf(titles: readonly string[]): string[] {
   const width = titles.findLastIndex((title) => title !== '') + 1

@@ -5,7 +5,8 @@ import type { RecordProblem } from '../../client/records/record-problem.ts'
 import { type CsvHead, csvRecords } from './csv.ts'
 import { downloadEntry, extraFieldsNotice, isDownload } from './downloads.ts'
 import { dumpToolOf, objectIn, rpkEntry } from './dumps.ts'
-import { type Entry, isTotalLabel, type Parser, type Warn, warningOnce } from './entry.ts'
+import { type Entry, type Parser, type Warn, warningOnce } from './entry.ts'
+import { isTotalWord } from './extra-rows.ts'
 import { FIELDS, ImportFormatError, timestampWarning } from './fields.ts'
 import type { RecordForm } from './form.ts'
 import { exportFormatOf, exportReader } from './tool-exports.ts'
@@ -107,7 +108,7 @@ export function ownCsvParser(head: CsvHead, warn: Warn): Parser<FileRecord> {
         )
       }
       const { key, value } = draft
-      const isTotal = value === null && key !== null && 'text' in key && isTotalLabel(key.text)
+      const isTotal = value === null && key !== null && 'text' in key && isTotalWord(key.text)
       if (total !== undefined) yield total
       const record = {
         ...(recordOfEntry({ ...draft, line, timestamp: undefined }) as FileRecord),

@@ -9,8 +9,8 @@ import type { Entry, Parser, Warn } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
 import { HEADER_SEARCH_BYTES, checkIsText, layoutOf } from './file-format.ts'
 import { EXPORT_FORMATS, type RecordForm } from './form.ts'
-import { tableHeadIn } from './table-head.ts'
-import { type TableOptions, tableRows } from './table.ts'
+import { detectTable } from './table-head.ts'
+import { type TableOptions, TableReader } from './table.ts'
 import { TimeColumn } from './time-column.ts'
 import { textLines } from './text-lines.ts'
 import { exportReader } from './tool-exports.ts'
@@ -89,15 +89,33 @@ function textReader(start: Buffer, isEntireFile: boolean, options: ReadOptions):
   const form = { ...options.form, format }
   // Report a wrong encoding first, because advice about the header would quote garbled titles.
   if (format === 'table') Array.from(chunkDecoder(encoding)(start, isEntireFile))
-  const parse = parserOf({ beginning, isWhole: isEntireFile, isBinary }, { ...options, form })
+  const fileStart = { beginning, isWhole: isEntireFile, isBinary }
+  const read = utf8Reader(fileStart, { ...options, form })
   const decode = chunkDecoder(encoding)
+  const isStoredWhole = ['values', 'lines', 'table'].includes(format)
+  const watcher = isStoredWhole ? new DumpWatcher(options.warn) : undefined
   let skipped = isBinary && markedEncoding(start) === 'utf-8' ? 3 : 0
   return function* (chunk, isLast) {
-    const pieces = isBinary ? [chunk.toString('latin1', skipped)] : decode(chunk, isLast)
+    const pieces = isBinary ? [chunk.subarray(skipped)] : decode(chunk, isLast)
     skipped = 0
-    for (const piece of pieces) yield* parse(piece, false)
-    if (isLast) yield* parse('', true)
+    for (const piece of pieces) {
+      if (watcher?.isDone === false) watcher.push(piece.toString())
+      yield* read(piece, false)
+    }
+    if (isLast) yield* read(Buffer.alloc(0), true)
   }
+}
+
+/** Returns a reader for whole UTF-8 characters, or for any bytes of a binary dump. */
+function utf8Reader(start: FileStart, options: ReadOptions): FileReader {
+  if (options.form.format !== 'table') {
+    const parse = parserOf(start, options)
+    return (bytes, isLast) => parse(bytes.toString(start.isBinary ? 'latin1' : 'utf8'), isLast)
+  }
+  const layout = detectTable(start, options.form, options.warn)
+  if (layout instanceof ImportFormatError) throw layout
+  const table = layout && new TableReader(layout, options)
+  return (bytes, isLast) => table?.read(bytes, isLast) ?? []
 }
 
 interface FileStart {
@@ -118,11 +136,8 @@ function parserOf(start: FileStart, options: ReadOptions): Parser<FileRecord> {
     )
   }
   const parse = entryParser(start, options)
-  const isStoredWhole = ['values', 'lines', 'table'].includes(form.format!)
-  const watcher = isStoredWhole ? new DumpWatcher(warn) : undefined
   const toRecord = recordConverter(form)
   return function* (piece, isLast) {
-    watcher?.push(piece)
     for (const entry of parse(piece, isLast)) yield toRecord(entry)
   }
 }
@@ -131,13 +146,6 @@ function entryParser(start: FileStart, options: ReadOptions): Parser {
   const { name, form, maxCharacters, maxRecordBytes, warn } = options
   const { beginning } = start
   if (form.format === 'lines') return textLines(form.keySeparator, maxCharacters)
-  if (form.format === 'table') {
-    if (/^\s*(\{\s*"|\[\s*\{)/.test(beginning)) {
-      throw new ImportFormatError('The file is JSON, not a table.', 1, { format: 'values' })
-    }
-    const head = tableHeadIn(start, form, warn)
-    return head === undefined ? () => [] : tableRows(head, options)
-  }
   const isLineArray = /\.(jsonl|ndjson)$/i.test(name) && !layoutOf(name, beginning).mayBeArray
   const layout = {
     isArray: !isLineArray && startsAsOneArray(beginning),

@@ -4,6 +4,8 @@ import { compactJson } from '../../../base/exact-json.ts'
 import { excerpt, isNullMarker } from './entry.ts'
 import { ImportFormatError, jsonIn } from './fields.ts'
 import type { RecordForm, TimestampUnit } from './form.ts'
+import type { JsonBytes } from './json-bytes.ts'
+import type { RowRanges } from './row-ranges.ts'
 import type { TimeColumn } from './time-column.ts'
 
 export interface ColumnType {
@@ -18,7 +20,7 @@ export interface ColumnType {
 }
 
 /** Returns the cell as JSON, or undefined if the field is omitted. Throws ImportFormatError. */
-export type CellConverter = (text: string) => string | undefined
+type CellConverter = (text: string) => string | undefined
 
 interface CellStyle {
   readonly decimal: RecordForm['decimal']
@@ -37,13 +39,90 @@ const NUMBERS = {
 } as const
 /** Longer text is not a number, and could overflow the stack of a regular expression. */
 const MAX_NUMBER_LENGTH = 1000
+const MINUS = 0x2d
+const PERIOD = 0x2e
+const ZERO = 0x30
+const NINE = 0x39
+const TRUE = Buffer.from('true')
+const FALSE = Buffer.from('false')
 
-export function cellConverter(
+/** Writes the cells of one column as members of JSON objects. */
+export class CellWriter {
+  readonly #out: JsonBytes
+  /** The JSON before the value, with the comma that the first member omits. */
+  readonly #label: Buffer
+  readonly #kind: ColumnType['kind']
+  readonly #style: CellStyle
+  readonly #isEmptyText: boolean
+  readonly #convert: CellConverter
+
+  constructor(name: string, type: ColumnType, style: CellStyle, out: JsonBytes) {
+    this.#out = out
+    this.#label = Buffer.from(`,${JSON.stringify(name)}:`)
+    this.#kind = type.kind
+    this.#style = style
+    this.#isEmptyText = type.empty === 'text'
+    this.#convert = cellConverter(name, type, style)
+  }
+
+  /** Returns false if the member is omitted. Throws ImportFormatError. */
+  write(row: RowRanges, i: number, isFirst: boolean): boolean {
+    const out = this.#out
+    const { bytes } = row
+    const start = row.starts[i]!
+    const end = row.ends[i]!
+    const isString = start === end ? this.#isEmptyText : this.#kind === 'text'
+    const isCopied = isString || this.#isJson(bytes, start, end)
+    const json = isCopied ? '' : this.#convert(start === end ? '' : row.text(i))
+    if (json === undefined) return false
+    out.copy(this.#label, isFirst ? 1 : 0, this.#label.length)
+    if (isString) out.string(bytes, start, end)
+    else if (isCopied) out.copy(bytes, start, end)
+    else out.json(json)
+    return true
+  }
+
+  /** Whether a number or boolean is already written as JSON, and has no other reading. */
+  #isJson(bytes: Buffer, start: number, end: number): boolean {
+    if (this.#kind === 'boolean')
+      return equals(bytes, start, end, TRUE) || equals(bytes, start, end, FALSE)
+    if (this.#kind !== 'number' && this.#kind !== 'integer') return false
+    const first = bytes[start] === MINUS ? start + 1 : start
+    const point = afterDigits(bytes, first, end)
+    if (point === first || end - start > MAX_NUMBER_LENGTH) return false
+    if (bytes[first] === ZERO && point > first + 1) return false
+    if (point === end) return true
+    const { decimal, separator } = this.#style
+    const mayGroup =
+      decimal === undefined ? separator === ';' && end - point === 4 : decimal === ','
+    return (
+      !mayGroup &&
+      bytes[point] === PERIOD &&
+      point + 1 < end &&
+      afterDigits(bytes, point + 1, end) === end
+    )
+  }
+}
+
+function afterDigits(bytes: Buffer, start: number, end: number): number {
+  let at = start
+  while (at < end && bytes[at]! >= ZERO && bytes[at]! <= NINE) at++
+  return at
+}
+
+function equals(bytes: Buffer, start: number, end: number, word: Buffer): boolean {
+  if (end - start !== word.length) return false
+  for (let i = 0; i < word.length; i++) if (bytes[start + i] !== word[i]) return false
+  return true
+}
+
+/** Returns the converter for the cells that cannot be copied. Of text, only an empty cell is. */
+function cellConverter(
   name: string,
   { kind, empty, unit = 'ms', rejectsNull }: ColumnType,
   style: CellStyle,
 ): CellConverter {
-  if (kind === 'text') return (text) => (text === '' ? EMPTY[empty] : quoted(text))
+  if (kind === 'text') return () => EMPTY[empty]
   const reject = (text: string, why: string, ...fixes: RecordForm[]): never => {
     const message = `${excerpt(text)} in the column ${excerpt(name)} ${why}`
     throw new ImportFormatError(message, undefined, ...fixes)
@@ -67,7 +146,6 @@ export function cellConverter(
     instant: (text: string): string => `"${times!.instant(text, unit)}"`,
     day: (text: string): string => `"${times!.day(text)}"`,
     boolean: (text: string): string => {
-      if (text === 'true' || text === 'false') return text
       if (/^(true|t|yes|y|1)$/i.test(text)) return 'true'
       return /^(false|f|no|n|0)$/i.test(text) ? 'false' : reject(text, 'is not true or false')
     },
@@ -99,15 +177,6 @@ export function checkedDigits(text: string, column: string): string {
     `${excerpt(text)} in the column ${excerpt(column)} is a number that a spreadsheet has ` +
       'rounded. Format the column as text, and export the file again with all digits',
   )
-}
-
-/** Equal to JSON.stringify, which takes much longer for a short text without escapes. */
-function quoted(text: string): string {
-  for (let i = 0; i < text.length; i++) {
-    const code = text.charCodeAt(i)
-    if (code < 0x20 || code === 0x22 || code === 0x5c || code >= 0xd800) return JSON.stringify(text)
-  }
-  return `"${text}"`
 }
 
 function numberIn(text: string, decimal: '.' | ','): string | undefined {

@@ -1,8 +1,9 @@
-// Finds the separator and the header row of a CSV or TSV table. If the first rows allow several
-// readings, it names the option that decides.
+// Detects the parts of a table's layout that the user has not declared. If the first rows allow
+// several readings, the result is a doubt that names the option which decides.
 import { maxOf } from '../../../base/arrays.ts'
-import { CsvRows, declaredSeparator, isEmptyCell, type Row, SEPARATORS } from './csv-rows.ts'
-import { excerpt, isNullMarker, orError, type Warn } from './entry.ts'
+import { type ColumnProfile, columnProfilesOf } from './column-profile.ts'
+import { CsvRows, declaredSeparator, SEPARATORS } from './csv-rows.ts'
+import { excerpt, isNullMarker, type Warn, warningOnce } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
 import type { RecordForm } from './form.ts'
 import {
@@ -13,23 +14,19 @@ import {
   checkUnique,
   filledWidth,
   hasData,
+  isDoubleSpaced,
+  isProse,
   median,
+  numberedTitles,
   SEPARATED_BY_SPACES,
   type TableSample,
   titlesOf,
 } from './header-doubts.ts'
+import { isEmptyCell, type Row } from './row-ranges.ts'
+import type { TableLayout } from './table.ts'
+import { orderOf } from './time-column.ts'
 
-export interface TableHead {
-  /** The separator, or '' if there is only one column, in which case each line is one cell. */
-  readonly separator: string
-  /** The column names. A column without a title has an empty name. */
-  readonly names: readonly string[]
-  /** The cells of the header row, if the table has one. */
-  readonly titles: readonly string[] | undefined
-  /** The line of the header row, or else of the first row. */
-  readonly line: number
-  /** Whether the first row has spaces after its separators, so that cells must be trimmed. */
-  readonly isPadded: boolean
+interface TableHead extends TableLayout {
   /** Returns all rows from `line` on that are within the beginning of the file. */
   readonly sample: () => readonly Row[]
 }
@@ -44,6 +41,13 @@ interface TableStart {
   /** The start of the file, or all of it if `isWhole` is set. */
   readonly beginning: string
   readonly isWhole: boolean
+  readonly quoting?: RecordForm['quoting']
+}
+
+interface SampledRows {
+  readonly rows: readonly Row[]
+  /** Whether misplaced quotes ended the sample. */
+  readonly isBroken: boolean
 }
 
 const SAMPLE_ROWS = 200
@@ -52,14 +56,25 @@ const MAX_AWAITED_ROWS = 50
 /** A header can also start with #, as in `#id`. A spreadsheet quotes a comment that has commas. */
 const COMMENT = /^"?#(\s|#|$)/
 
-/** Returns undefined if the table is empty. Throws ImportFormatError. */
-export function tableHeadIn(
+/** Returns the layout, a doubt, or undefined if the table is empty. */
+export function detectTable(
   start: TableStart,
   form: RecordForm,
   warn: Warn,
-): TableHead | undefined {
-  const { beginning, isWhole } = start
-  if (isWhole && beginning.trim() === '') return undefined
+): TableHead | ImportFormatError | undefined {
+  if (start.isWhole && start.beginning.trim() === '') return undefined
+  if (/^\s*(\{\s*"|\[\s*\{)/.test(start.beginning))
+    return new ImportFormatError('The file is JSON, not a table.', 1, { format: 'values' })
+  try {
+    return headOf({ ...start, quoting: form.quoting }, form, warn)
+  } catch (error) {
+    if (error instanceof ImportFormatError) return error
+    throw error
+  }
+}
+
+function headOf(start: TableStart, form: RecordForm, warn: Warn): TableHead {
+  const { beginning, quoting } = start
   const named = declaredSeparator(/^.*/.exec(beginning)![0])
   const topLine = named === undefined ? 1 : 2
   const declared = form.separator ?? named ?? (form.columns?.length === 1 ? '' : undefined)
@@ -74,8 +89,11 @@ export function tableHeadIn(
   const titles = hasHeader(reading, form) ? titlesOf(first) : undefined
   // Columns at the end that have neither a title nor content are dropped.
   const filled = maxOf([first, ...rest].map(({ cells }) => filledWidth(cells)))
+  const notify = warningOnce(warn)
   const names =
-    form.columns ?? titles?.slice(0, filled) ?? first.cells.map((_, i) => `column${i + 1}`)
+    form.columns ??
+    (titles && numberedTitles(titles.slice(0, filled), (notice) => notify(notice, first.line))) ??
+    first.cells.map((_, i) => `column${i + 1}`)
   checkUnique(names, first.line)
   if (form.columns === undefined) checkSameWidth(names, reading)
   if (commentLine !== undefined && first.line > topLine)
@@ -86,8 +104,22 @@ export function tableHeadIn(
   const later = first.cells.slice(1).filter((cell) => !cell.isQuoted && cell.text !== '')
   const isPadded = later.length > 0 && later.every(({ text }) => text.startsWith(' '))
   let all: readonly Row[] | undefined
-  const sample = () => (all ??= rowsOf(start, separator, first.line, Infinity))
-  return { separator, names, titles, line: first.line, isPadded, sample }
+  let profiles: readonly ColumnProfile[] | undefined
+  const sample = () => (all ??= rowsOf(start, separator, first.line, Infinity).rows)
+  return {
+    separator,
+    quoting,
+    names,
+    titles,
+    line: first.line,
+    isPadded,
+    sample,
+    profiles: () => (profiles ??= columnProfilesOf(names, sample().slice(titles ? 1 : 0))),
+    dateOrderOf: (i) =>
+      sample()
+        .map(({ cells }) => orderOf(cells[i]?.text.trim() ?? ''))
+        .find(Boolean),
+  }
 }
 
 /** Returns the line of the last comment at the top, and the table below it. */
@@ -102,10 +134,13 @@ function belowComments(
   if (commentLine === undefined) return { below: from(form.headerLine || topLine) }
   const below = from(commentLine + 1)
   const hasNoHeader = form.headerLine === 0 || form.columns !== undefined
-  const comment = hasNoHeader ? commentWithColumns(start, commentLine, below) : undefined
-  const isRecord =
-    comment !== undefined && comment.cells.length > 1 && hasData(comment) && !isProse(comment)
-  return isRecord ? { below: from(topLine) } : { commentLine, below }
+  // Without a header, a comment that has all columns can be a record, so the reader gets it.
+  const record = rowsOf(start, below.separator, topLine, commentLine).rows.find(
+    ({ cells, line }) =>
+      hasNoHeader && line <= commentLine && cells.length === below.first.cells.length,
+  )
+  if (record === undefined) return { commentLine, below }
+  return { commentLine, below: { ...below, first: record, skipped: [] } }
 }
 
 function readingOf(
@@ -151,7 +186,12 @@ function withCommentHeader(
   if (first.line > line + 1 || filledWidth(first.cells) < 2) {
     if (!hasData(first) || isProse(comment)) return undefined
     const message = 'This comment may be the header row, or the table may have none.'
-    throw new ImportFormatError(message, line, { headerLine: line }, { headerLine: 0 })
+    throw new ImportFormatError(
+      message,
+      line,
+      { headerLine: line },
+      { headerLine: 0, extraRows: 'skip' },
+    )
   }
   if (hasData(first)) return { ...below, first: comment, rest: [first, ...rest] }
   if (isProse(comment) && rest.filter(hasData).length > rest.length / 2) return undefined
@@ -169,14 +209,9 @@ function commentWithColumns(
   line: number,
   { separator, first }: SeparatorCandidate,
 ): Row | undefined {
-  const [comment] = rowsOf(start, separator, line, 1)
+  const [comment] = rowsOf(start, separator, line, 1).rows
   if (comment?.line !== line || comment.cells.length !== first.cells.length) return undefined
   return filledWidth(comment.cells) < filledWidth(first.cells) ? undefined : comment
-}
-
-/** In a sentence, a space follows each comma. */
-function isProse({ cells }: Row): boolean {
-  return cells.length > 1 && cells.slice(1).every(({ text }) => text.startsWith(' '))
 }
 
 function hasHeader(sample: TableSample, { headerLine, columns }: RecordForm): boolean {
@@ -201,7 +236,7 @@ export function isRule({ cells }: Row): boolean {
  * have the same columns, or the sample is complete. Lines with one cell could still be a title.
  */
 export function hasClearHead(beginning: string, form: RecordForm): boolean {
-  const head = orError(0, () => tableHeadIn({ beginning, isWhole: false }, form, () => undefined)!)
+  const head = detectTable({ beginning, isWhole: false }, form, () => undefined)!
   if (head instanceof ImportFormatError) {
     return fromLine(beginning, (form.headerLine ?? 1) + MAX_AWAITED_ROWS + 1) !== ''
   }
@@ -224,43 +259,54 @@ export function fromLine(text: string, line: number): string {
 }
 
 function rowsOf(
-  { beginning, isWhole }: TableStart,
+  { beginning, isWhole, quoting }: TableStart,
   separator: string,
   line: number,
   limit = SAMPLE_ROWS,
-): Row[] {
+): SampledRows {
   const rows: Row[] = []
+  const reader = new CsvRows({ separator, quoting }, line)
   try {
-    for (const row of new CsvRows(separator, line).push(fromLine(beginning, line), isWhole)) {
+    for (const row of reader.rowsIn(fromLine(beginning, line), isWhole)) {
       const isBlank = row.cells.every(isEmptyCell) || (rows.length > 0 && isRule(row))
       if (!isBlank && rows.push(row) === limit) break
     }
   } catch (error) {
     // Quotes are misplaced if this is the wrong separator. If not, reading the row reports it.
     if (!(error instanceof ImportFormatError)) throw error
+    return { rows, isBroken: true }
   }
-  return rows
+  return { rows, isBroken: false }
 }
 
 /** Returns the rows before the first with misplaced quotes, which suggest a wrong separator. */
-function wellQuotedRows(rows: readonly Row[]): readonly Row[] {
+function wellQuotedRows(sample: SampledRows): SampledRows {
+  const { rows } = sample
   const end = rows.findIndex((row) => row.hasLiteralQuotes)
-  return end === -1 ? rows : rows.slice(0, end)
+  return end === -1 ? sample : { rows: rows.slice(0, end), isBroken: true }
 }
 
 function candidateOf(
   separator: string,
-  rows: readonly Row[],
+  { rows, isBroken }: SampledRows,
   { headerLine, columns }: RecordForm,
 ): SeparatorCandidate | undefined {
   const widths = rows.map(({ cells }) => filledWidth(cells))
   // The first half can be mostly titles, and the second half mostly notes.
   const width = Math.max(median(widths), median(widths.slice(rows.length >> 1)))
+  const hasGaps = isDoubleSpaced(rows)
+  // A row that has all cells can be a header with untitled columns, unless a header follows it.
+  const isAboveHeader = (i: number): boolean => {
+    const next = rows.findIndex((_, at) => at > i && widths[at]! >= width)
+    return next !== -1 && !hasData(rows[next]!) && rows.slice(next + 1, next + 3).some(hasData)
+  }
   // A title fills only the first cell, is a comment, or is a short row above an empty line.
   const isTitle = ({ cells, line }: Row, i: number): boolean =>
     filledWidth(cells) === 1 ||
     (cells.length !== rows.at(-1)!.cells.length && cells[0]!.text.startsWith('#')) ||
-    (filledWidth(cells) < width && (rows[i + 1]?.line ?? 0) > line + 1)
+    (filledWidth(cells) < width &&
+      (rows[i + 1]?.line ?? 0) > line + 1 &&
+      (cells.length < width || (!hasGaps && isAboveHeader(i))))
   // Without a header, a row that has a cell for each column is a record.
   const hasNoHeader = headerLine === 0 || columns !== undefined
   const isSkipped = (row: Row, i: number): boolean =>
@@ -275,7 +321,7 @@ function candidateOf(
     first,
     skipped: rows.slice(0, at),
     rest: rows.slice(at + 1),
-    agreement: matching.length / (rows.length - at),
+    agreement: matching.length / (rows.length - at + Number(isBroken)),
   }
 }
 

@@ -50,21 +50,23 @@ function startsAsUtf8(bytes: Buffer): boolean {
   }
 }
 
-/** Yields the text of a chunk. If it is invalid, yields the lines before that place and throws. */
-export type ChunkDecoder = (bytes: Buffer, isLast: boolean) => Iterable<string>
+/** Yields whole UTF-8 characters. If a chunk is invalid, yields its valid lines and throws. */
+export type ChunkDecoder = (bytes: Buffer, isLast: boolean) => Iterable<Buffer>
 
 export function chunkDecoder(encoding: string): ChunkDecoder {
   const decode = encoding === 'utf-8' ? utf8Decoder() : otherDecoder(encoding)
   let line = 1
   let endedWithReturn = false
   return function* (bytes, isLast) {
-    const decoded = decode(bytes, isLast)
-    const text = decoded.isValid ? decoded.text : decoded.text.split('\uFFFD', 1)[0]!
+    const { utf8, isValid } = decode(bytes, isLast)
+    const valid = isValid ? utf8 : Buffer.from(utf8.toString().split('\uFFFD', 1)[0]!)
+    // Searching a string is faster, and latin1 keeps the positions of the bytes.
+    const text = valid.toString('latin1')
     line += lineEndsIn(text) - Number(endedWithReturn && text[0] === '\n')
     if (text !== '') endedWithReturn = text.endsWith('\r')
-    if (decoded.isValid) return yield text
-    yield text.slice(0, Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1)
-    if (encoding === 'utf-8') throw notUtf8Error(decoded.bytes, line)
+    if (isValid) return yield valid
+    yield valid.subarray(0, Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1)
+    if (encoding === 'utf-8') throw notUtf8Error(utf8, line)
     throw new ImportFormatError(
       `The text is not valid ${encoding.toUpperCase()}. Save the file as UTF-8, or declare its ` +
         'encoding.',
@@ -73,8 +75,8 @@ export function chunkDecoder(encoding: string): ChunkDecoder {
   }
 }
 
-/** Invalid text has U+FFFD in place of its invalid bytes. */
-type Decode = (bytes: Buffer, isLast: boolean) => { bytes: Buffer; text: string; isValid: boolean }
+/** Invalid text has U+FFFD, or bytes that are not UTF-8, in the place of the error. */
+type Decode = (bytes: Buffer, isLast: boolean) => { utf8: Buffer; isValid: boolean }
 
 /** A streaming TextDecoder is several times slower than this. */
 function utf8Decoder(): Decode {
@@ -94,7 +96,7 @@ function utf8Decoder(): Decode {
     )
     isFirst &&= end === 0
     rest = Buffer.from(bytes.subarray(end))
-    return { bytes: complete, text: complete.toString(), isValid: isUtf8(complete) }
+    return { utf8: complete, isValid: isUtf8(complete) }
   }
 }
 
@@ -103,12 +105,12 @@ function otherDecoder(encoding: string): Decode {
   const lenient = new TextDecoder(encoding)
   const strict = new TextDecoder(encoding, { fatal: true })
   return (bytes, isLast) => {
-    const text = lenient.decode(bytes, { stream: !isLast })
+    const utf8 = Buffer.from(lenient.decode(bytes, { stream: !isLast }))
     try {
       strict.decode(bytes, { stream: !isLast })
-      return { bytes, text, isValid: true }
+      return { utf8, isValid: true }
     } catch {
-      return { bytes, text, isValid: false }
+      return { utf8, isValid: false }
     }
   }
 }

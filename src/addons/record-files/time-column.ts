@@ -33,12 +33,11 @@ export class TimeColumn {
   /** For each number of digits, whether the first such value was a date. */
   readonly #areDates = new Map<number, boolean>()
 
-  /** `sample` has some of the column's values. */
-  constructor({ timestampUnit, dateOrder }: RecordForm, sample: readonly string[] = []) {
+  /** `detected` is the order that the column's first values show. */
+  constructor({ timestampUnit, dateOrder }: RecordForm, detected?: DateOrder) {
     this.#unit = timestampUnit
-    this.#order = dateOrder
+    this.#order = dateOrder ?? detected
     this.#yearLast = dateOrder === 'mdy' ? YEAR_LAST_OR_DOTTED : YEAR_LAST
-    for (const text of sample) this.#order ??= orderOf(text.trim())
   }
 
   /** Reads a record's timestamp. Throws ImportFormatError. */
@@ -137,7 +136,7 @@ export class TimeColumn {
   }
 }
 
-function orderOf(text: string): DateOrder | undefined {
+export function orderOf(text: string): DateOrder | undefined {
   const [, first, second] = YEAR_LAST.exec(text) ?? []
   if (Number(first) > 12) return 'dmy'
   return Number(second) > 12 ? 'mdy' : undefined

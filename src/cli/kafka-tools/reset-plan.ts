@@ -1,7 +1,8 @@
 // The CSV format that kafka-consumer-groups writes with --export and reads with --from-file. Each
 // line has a topic, a partition and an offset, preceded by the group id if there are several
 // groups.
-import { CsvRows, type Row } from '../../addons/record-files/csv-rows.ts'
+import { CsvRows } from '../../addons/record-files/csv-rows.ts'
+import type { Row } from '../../addons/record-files/row-ranges.ts'
 import { ImportFormatError } from '../../addons/record-files/fields.ts'
 import type { GroupOffsets } from '../../client/index.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
@@ -67,7 +68,7 @@ export function readPlan(
 
 function rowsIn(context: CommandContext, file: string): Row[] {
   try {
-    return [...new CsvRows(',', 1).push(readText(context, file), true)]
+    return [...new CsvRows({ separator: ',' }, 1).rowsIn(readText(context, file), true)]
   } catch (error) {
     throw error instanceof ImportFormatError ? new ToolFailure(`${file}: ${error.message}`) : error
   }

@@ -32,6 +32,11 @@ export const FORMAT_OPTIONS = {
     'table: Read the header row from line N, or 0 for none (default: detected)',
   ),
   separator: text('CHAR', 'table: Split the columns at CHAR, or at tab (default: detected)'),
+  quoting: text('MODE', 'table: Read quotes as in csv, or as text with none (default: csv)'),
+  'extra-rows': text(
+    'ACTION',
+    'table: Handle totals, notes and # comments with load or skip (default: reject them)',
+  ),
   decimal: text('CHAR', 'table: Read numbers with this decimal separator, a period or a comma'),
   'date-order': text(
     'ORDER',

@@ -70,7 +70,12 @@ const ENCODINGS: [RecordForm, (table: string) => Buffer][] = [
 test.each([',', ';', '\t', '|'])(
   'reads one table with the separator %j, in any encoding and among titles and empty rows',
   async (separator) => {
-    const form = { keyField: 'id', numbers: ['price'], timestampField: 'at' }
+    const form = {
+      keyField: 'id',
+      numbers: ['price'],
+      timestampField: 'at',
+      extraRows: 'skip',
+    } as const
     for (const [above, below] of SURROUNDINGS) {
       for (const [i, [declared, encode]] of ENCODINGS.entries()) {
         const [header, first, second] = ROWS.map((row) => row.join('|'))
@@ -98,19 +103,23 @@ const CLEAN = '{"a":"x","b":"1"} {"a":"y","b":"2"}'
 
 test.each<[string, RecordForm?]>([
   ['# one\n# two\n# three\n# four\na,b\nx,1\ny,2'],
-  ['# by Ann, Bob\na,b\nx,1\n# later\ny,2'],
-  ['a,b\n-,---\nx,1\ny,2\n(2 rows)'],
+  ['# by Ann, Bob\na,b\nx,1\ny,2'],
+  ['a,b\n-,---\nx,1\n\na,b\ny,2'],
   ['A,B\nx,1\ny,2', { columns: ['a', 'b'] }],
   ['Title\n#\nx,1\ny,2', { columns: ['a', 'b'] }],
-  ['a;b\nx;1\ny;2\nSumme;3,00'],
-  ['a,b\nx,1\ny,2\nAccount Total,$3.00'],
-  ['a,b\nx,1\ny,2\nTotal,3\nSource: us,'],
-  ['a,b\nx,1\ny,2\n\nAll numbers are estimates,'],
 ])('reads %j as its clean form', async (content, form) => {
   expect(await valuesOf(content, form)).toBe(CLEAN)
 })
 
 test.each<[string, RecordForm?]>([
+  ['a,b\nx,1\n# later\ny,2'],
+  ['# a,b\nx,1\ny,2', { columns: ['a', 'b'] }],
+  ['a,b\nx,1\ny,2\n(2 rows)'],
+  ['a;b\nx;1\ny;2\nSumme;3,00'],
+  ['a,b\nx,1\ny,2\nAccount Total,$3.00'],
+  ['a,b\nx,1\ny,2\nTotal,3\nSource: us,'],
+  ['a,b\nx,1\ny,2\n\nAll numbers are estimates,'],
+  ['a,b\nx,1\nb,a\n2,y'],
   ['Report,2024\na,b\nx,1\ny,2'],
   ['a,b\n,kg\nx,1\ny,2'],
   ['a,b\n,$\nx,1\ny,2'],
@@ -184,11 +193,19 @@ test.each<[string, RecordForm, string[]]>([
 
 test.each([
   ['name,land,n\nBP,UK,7\nTotal,France,7', 2],
-  ['name,n\nBP,3\nEni,4\nTotal,9', 3],
+  ['product,qty\nFloss,1\nMouthwash,1\nToothpaste Total Care,2\n', 3],
+  ['test,value,flag\nHDL,52,normal\nLDL,131,high\nTotal cholesterol,212,\n', 3],
+  ['id,refund\n1,partial\n2,total', 2],
+  ['name,city,\r\r\nAnn,Oslo,vip\r\r\nBob,Rome,new\r\r\nCy,Bern,old\r\r\n', 3],
+  ['kind\tWhy, or why not?\tn\n"Academic, private"\tNo time\t51\nMedia\tToo costly\t52\n', 2],
+  ['country,2022,2023\nNorway,5.4,5.5\nItaly,59.0,58.9\n', 2],
+  ['name,city,age\nAnn,Oslo,unknown\nBob,Rome,31\nCy,Bern,45\nDee,Graz,28\n', 4],
+  ['Account,123,,\n,,,\nday,text,n,m\n2020-01-01,a,1,2\n2020-01-02,b,3,4', 2],
+  ['id\ttext\n1\t"two\nlines"\n2\tone', 2],
   ['film,n\nUp,0\nHeat,0\nTotal Recall,0', 3],
   ['version,name,end\n4.10,Warty\n6.06 LTS,Dapper,2011', 2],
   ['film,n\nUp,3\nTotal Recall,3', 2],
-  ['age,n\n1,3\n2,4\nTotal,7\n1,5\n2,5\nTotal,10', 6],
+  ['age,n\n1,3\n2,4\nTotal,7\n1,5\n2,5', 5],
   ['name,mail\nAnn,a@x.de\nSuma,', 2],
   ['word,meaning\ncat,Katze\nsum,\ndog,', 3],
   ['created at\n2024-03-05 10:00\n2024-03-06 11:00', 2],
@@ -207,8 +224,7 @@ test.each([
 })
 
 test.each<[string, RecordForm, string]>([
-  ['a,b,c\nx,1,2\ny,2,4\nTotal,3,3', {}, 'not all of its numbers'],
-  ['id,name,n\nA,x,1\nB,y,2\nAccount Total,--,$9', {}, 'looks like a total'],
+  ['Ann,2001,2002\nBob,1990,1995', {}, 'may be data'],
   ['id,name,n\n1,x,1\n2,y', {}, 'may be truncated. If it is complete, add a line break'],
   ['id,name,n\n1,x,1\n2,5\n', {}, 'the row has 2 cells'],
   ['id,name,n\n1,x,1\n2\n', {}, 'the row has 1 cell'],
@@ -216,8 +232,6 @@ test.each<[string, RecordForm, string]>([
   ['a,b,c\nx,y,z\nMade by Us, Inc.\n', {}, 'the row has 2 cells'],
   ['name,n,text,k\nx,1,hi,1\ny,2,one\ntwo,2\n', {}, 'the row has 2 cells'],
   ['name,n,text,k,m\nx,1,hi,1,1\ny,2,one\ntwo,2,\n', {}, 'If it continues line 3'],
-  ['id,mail\nann,a@x.de\n\ncy,\ndi,', {}, 'may start a note or a record'],
-  ['task,owner\nbuy milk,Ann\n* call Bob,\nfix it,\npay,', {}, 'may start a note or a record'],
   ['year,n\n1850,1', { timestampField: 'year' }, 'only a year'],
   ['id,n\n4.00012E+15,a', { keyField: 'id' }, 'a spreadsheet has rounded'],
   ['id,at\na,', { timestampField: 'at' }, 'has no value'],
@@ -236,9 +250,41 @@ test.each([
   'day,text,sum\n11/20/2020,a,$2.11\n11/21/2020,b,-$5\nTransactions Total,"",$0.00',
   'year,text,sum\n2020,a,2\n2021,b,5\nTotal,,EUR 9\n',
   'id;text;sum\n1;a;2\n2;b;5\nLegende: FT = Folgetag; GZ = Zeit\n',
-])('skips the last row of %j', async (content) => {
-  const { error, records } = await read(content)
-  expect(error ?? records).toHaveLength(2)
+  'outcome,n\nerrors,2\nsuccesses,8\ntotal,10',
+  'id,name,n\nA,x,1\nB,y,2\nAccount Total,--,$9',
+  'id,mail\nann,a@x.de\nbo,b@x.de\n\ncy,',
+  'name\nAnn\n# x\nBob',
+])('rejects %j, and offers to skip one row or to load it', async (content) => {
+  const results = await valuesByAdvice(content)
+  expect(results.map((values) => values.split('} {').length)).toEqual([2, 3])
+})
+
+test.each([
+  ['id\ttext\n1\t"Wait, he said\n2\tshe said "no" twice\n', ['"Wait, he said|she said "no" twice']],
+  ['id\ttext\n1\t"Wait\n2\tok\n3\t27"\n', ['"Wait|ok|27"', 'Wait\n2\tok\n3\t27']],
+])('offers to read %j without quoting', async (content, expected) => {
+  const texts = (values: string) =>
+    JSON.parse(`[${values.replaceAll('} {', '},{')}]`)
+      .map(({ text }) => text)
+      .join('|')
+  expect((await valuesByAdvice(content)).map(texts)).toEqual(expected)
+})
+
+test.each([
+  ['name,city,\n\nAnn,Oslo,vip\nBob,Rome,new\nCy,Bern,old\n', 1],
+  ['name,age,size\nAnn,secret,tall\nBob,31,180\nCy,45,170\n', 0],
+])('never takes the first record of %j for the header unasked', async (content, offer) => {
+  expect((await valuesByAdvice(content))[offer]).toMatch(/^\{"name":"Ann"/)
+})
+
+test('numbers repeated titles, with a notice', async () => {
+  const { records, notices } = await read('a,a,a_2,a\nw,x,y,z')
+  expect(records[0].value).toBe('{"a":"w","a_3":"x","a_2":"y","a_4":"z"}')
+  expect(notices).toEqual([expect.stringContaining('"a_3"'), expect.stringContaining('"a_4"')])
+})
+
+test('keeps the empty cells of an untitled column', async () => {
+  expect(await valuesOf('a,,c\n1,2,3\n4,,6')).toContain('{"a":"4","column2":"","c":"6"}')
 })
 
 test('reads the cells that rows lack at their end as empty', async () => {

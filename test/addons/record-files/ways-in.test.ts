@@ -183,7 +183,7 @@ test('reads joined CSV files like the separate files, in any order of columns', 
         .join('')
       const rows = parts.map(([, , { key, value }]) => ({ key, value }))
       expect((await read(content, {}, size)).records).toMatchObject(rows)
-      const { records } = await read(content, { format: 'table' }, size)
+      const { records } = await read(content, { format: 'table', extraRows: 'skip' }, size)
       expect(records.map(({ value }) => JSON.parse(value))).toMatchObject(rows)
     }),
     { ...RUNS, numRuns: sampleSize(40) },
@@ -191,8 +191,9 @@ test('reads joined CSV files like the separate files, in any order of columns', 
 })
 
 test.each([
-  ['id,name\n1,a\nName,ID\nb,2', /new header row.*"id":"2","name":"b"/],
-  ['id,name\n1,a\nname,id\nb\n', /Line 4.*only 1 of 2 cells/],
+  ['id,name\n1,a\nName,ID\nb,2', /Line 3: This row may be the header/],
+  ['id,name\n1,a\n\uFEFFName,ID\nb,2', /new header row.*"id":"2","name":"b"/],
+  ['id,name\n1,a\n\uFEFFname,id\nb\n', /Line 4.*only 1 of 2 cells/],
   ['id,name\n1,a\n\uFEFFid,city\n2,b', /Line 3: Another file starts here/],
   ['id,name,age\n1,a,3\nid,name,city\n2,b,c', /Line 3: This row may be the header/],
   ['id\n1\nid\n2', /Line 3: This row may be the header/],

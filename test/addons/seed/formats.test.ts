@@ -184,7 +184,7 @@ test.each<[string, string | Buffer, string]>([
   ['', 'key,value,price\na,b,1', 'format: table'],
   ['format: table', 'a,b;c\nd,e;f', 'by "," or by ";".\nIf this describes'],
   ['format: table', '1,ann\n2,bob', 'format: table\n        headerLine: 0\nOr:'],
-  ['format: table', 'a,a\n1,2', 'headerLine: 1\n        columns: [a, a2]'],
+  ['format: table, columns: [a, a]', '1,2', 'Several columns are named'],
   ['format: table', 'a,b\n1,2\n1,2,3\n1,2', 'data:3: Invalid record: the row has 3 cells'],
   ['format: table', '{"a":1,"b":2}', 'format: values'],
   ['format: table, keyField: x', 'a,b\n1,2', 'has no column "x". It has "a", "b".'],

@@ -55,11 +55,14 @@ test('reports skipped rows once, and the progress of a long check', async () => 
     harness.clock.advance(2000)
     yield Buffer.from('y,1\nTotal,20001\n')
   }
-  const command = launch(harness, 'produce t --format table', { input, inputFile: input })
+  const command = launch(harness, 'produce t --format table --extra-rows skip', {
+    input,
+    inputFile: input,
+  })
   expect((await command.finished()).error.split('\n')).toEqual([
     'samsa: line 1: Skipping "Title" as a title above line 2.',
     '20000 records checked so far',
-    'samsa: line 20004: Skipping the last row, which has the totals.',
+    'samsa: line 20004: Skipping "Total" as a row of totals.',
     '20001 records sent to t, with the columns "a", "b"',
     '',
   ])

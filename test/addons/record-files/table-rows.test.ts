@@ -1,0 +1,183 @@
+// No row of a table is dropped by a guess, and each cell keeps its text, however the file is split.
+import * as fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { ImportFormatError } from '../../../src/addons/record-files/fields.ts'
+import type { RecordForm } from '../../../src/addons/record-files/form.ts'
+import { fileReader } from '../../../src/addons/record-files/record-file.ts'
+import { TableReader } from '../../../src/addons/record-files/table.ts'
+import { sampleSize } from '../../support/sample.ts'
+
+const OPTIONS = {
+  name: '',
+  formats: undefined,
+  schemaTypes: undefined,
+  maxCharacters: 1e6,
+  warn() {},
+}
+const TITLES = ['name', 'kind', 'count', 'city']
+
+/** Returns the cells of each record, or the first error. */
+function load(content: string, form: RecordForm): string[][] | ImportFormatError {
+  const rows: string[][] = []
+  try {
+    const read = fileReader({ ...OPTIONS, form: { format: 'table', ...form } })
+    for (const record of read(Buffer.from(content), true)) {
+      if (record instanceof ImportFormatError) return record
+      rows.push(Object.values(JSON.parse(record.value.json)))
+    }
+  } catch (error) {
+    if (error instanceof ImportFormatError) return error
+    throw error
+  }
+  return rows
+}
+
+/** Returns every result that following the offered options leads to. */
+function resultsOf(content: string, form: RecordForm, depth = 0): string[][][] {
+  const result = load(content, form)
+  if (!(result instanceof ImportFormatError)) return [result]
+  const fixes = depth < 4 ? [result.fix, result.otherFix].filter(Boolean) : []
+  return fixes.flatMap((fix) => resultsOf(content, { ...form, ...fix }, depth + 1))
+}
+
+function written(rows: string[][], separator: string, lineEnd: string): string {
+  const quoted = (text: string) =>
+    /["\r\n]/.test(text) || text.includes(separator) ? `"${text.replaceAll('"', '""')}"` : text
+  return rows.map((row) => row.map(quoted).join(separator) + lineEnd).join('')
+}
+
+const lineEnd = fc.constantFrom('\n', '\r\n', '\r')
+const cell = fc.constantFrom(
+  'Total',
+  'Account Total',
+  'Summe',
+  'Total Recall',
+  '# x',
+  '#',
+  'Note:',
+  'Source: us',
+  '---',
+  ...[
+    '(2 rows)',
+    '* a',
+    '',
+    '',
+    '',
+    '1',
+    '2',
+    '3',
+    '10',
+    '2024',
+    'Ann',
+    'é',
+    'a\nb',
+    '"',
+    ...TITLES,
+  ],
+)
+const table = fc.integer({ min: 1, max: 4 }).chain((width) =>
+  fc.array(fc.array(cell, { minLength: width, maxLength: width }), { minLength: 1, maxLength: 8 }),
+)
+
+test('gives the rows of any table, or rejects it and offers options that give them', async () => {
+  await fc.assert(
+    fc.property(table, fc.constantFrom(',', ';', '\t', '|'), lineEnd, (rows, separator, end) => {
+      const titles = TITLES.slice(0, rows[0].length)
+      const content = written([titles, ...rows], separator, end)
+      const expected = rows
+        .filter((row) => row.some((text) => text !== ''))
+        .filter((row, i) => i > 0 || !/^(---)+$/.test(row.join('')))
+        .filter((row) => titles.length === 1 || row.join() !== titles.join())
+      expect(resultsOf(content, {})).toContainEqual(expected)
+      expect(
+        load(content, { separator, headerLine: 1, quoting: 'csv', extraRows: 'load' }),
+      ).toEqual(expected)
+    }),
+    { seed: 1, numRuns: sampleSize(3000) },
+  )
+})
+
+function strictReader(separator: string, form: RecordForm = {}): TableReader {
+  const layout = { separator, names: ['a', 'b'], titles: undefined, line: 1, isPadded: false }
+  return new TableReader(
+    { ...layout, quoting: form.quoting, profiles: () => [], dateOrderOf: () => undefined },
+    { ...OPTIONS, form },
+  )
+}
+
+test('writes each cell as JSON.stringify does, and keeps lines, in chunks of any size', async () => {
+  const text = fc.string({
+    unit: fc.constantFrom(...'a ,\t§¨"\\\n\r\0\x7fé\u00A0\u2028'.split(''), '😀'),
+  })
+  const long = fc
+    .tuple(text, fc.constantFrom(1, 1, 1, 1, 1, 1, 1, 3000))
+    .map(([each, n]) => each.repeat(n))
+  const rows = fc.array(
+    fc.tuple(
+      text.map((each) => `x${each}`),
+      long,
+    ),
+  )
+  const separators = fc.constantFrom(',', '\t', ' ', '§')
+  await fc.assert(
+    fc.property(
+      rows,
+      separators,
+      lineEnd,
+      fc.integer({ min: 1, max: 40 }),
+      (all, separator, end, size) => {
+        const reader = strictReader(separator, { quoting: 'csv', extraRows: 'load', keyField: 'a' })
+        const characters = Array.from(written(all, separator, end))
+        const records = []
+        for (let at = 0; at < characters.length; at += size)
+          records.push(...reader.read(Buffer.from(characters.slice(at, at + size).join('')), false))
+        records.push(...reader.read(Buffer.alloc(0), true))
+        expect(
+          records.map(({ line, key, value }) => [line, key.bytes.toString(), value.json]),
+        ).toEqual(
+          all.map(([a, b], i) => [
+            written(all.slice(0, i), separator, end).split(/\r\n?|\n/).length,
+            written([[a]], separator, '') === a ? a.trim() : a,
+            JSON.stringify({ a, b }),
+          ]),
+        )
+      },
+    ),
+    { seed: 1, numRuns: sampleSize(200) },
+  )
+})
+
+test('reads a number alike with and without a space after it', async () => {
+  const number = fc.string({
+    unit: fc.constantFrom(...'-.0012e'.split('')),
+    minLength: 1,
+    maxLength: 6,
+  })
+  const decimal = fc.constantFrom(undefined, '.' as const, ',' as const)
+  await fc.assert(
+    fc.property(number, decimal, fc.constantFrom(';', ','), (text, mark, separator) => {
+      const reader = strictReader(separator, { numbers: ['b'], decimal: mark })
+      const content = written(
+        [
+          ['x', text],
+          ['x', `${text} `],
+        ],
+        separator,
+        '\n',
+      )
+      const [plain, spaced] = Array.from(reader.read(Buffer.from(content), true), (result) =>
+        result instanceof ImportFormatError ? result.withoutLine : result.value.json,
+      )
+      expect(plain).toBe(spaced)
+    }),
+    { seed: 1, numRuns: sampleSize(2000) },
+  )
+})
+
+test('reports each bad row with a code and its line, and continues', () => {
+  const content = 'x,1\nx,y\nx,1,2\n# later\nx,2\nTotal,3\nSource: us\n'
+  const results = strictReader(',', { numbers: ['b'] }).read(Buffer.from(content), true)
+  expect(
+    Array.from(results, (each) => `${each.line} ${each instanceof Error ? each.code : 'record'}`),
+  ).toEqual(['1 record', '2 cell', '3 row-width', '4 comment', '5 record', '6 totals', '7 note'])
+})
