@@ -140,3 +140,12 @@ export function int32In(text: string, at: number): number {
 export function int64In(text: string, at: number): number {
   return int32In(text, at) * 2 ** 32 + (int32In(text, at + 4) >>> 0)
 }
+
+/** Returns a function that serializes a key to a binary string. */
+export function idEncoderOf<K>(serde: Serde<K>): (key: K) => string {
+  const keys = binarySerdeOf(serde)
+  return (key) => {
+    const binary = keys.encode(key)
+    return typeof binary === 'string' ? binary : binaryString(binary)
+  }
+}

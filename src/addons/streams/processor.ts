@@ -7,6 +7,7 @@ import type { RowUpdate, TableCache } from './record-cache.ts'
 import type { CountLookup } from './record-counts.ts'
 import type { StateStore, StoreBuilder } from './state/state-store.ts'
 import type { ObservedTime } from './stream-time.ts'
+import type { KeyWatch } from './meetings.ts'
 
 /** 'stream-time' advances with the timestamps of the records, 'wall-clock-time' with the clock. */
 export type PunctuationType = 'stream-time' | 'wall-clock-time'
@@ -84,6 +85,8 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   VOut
 > {
   readonly partition: number
+  /** Receives the keys that enter this processor. Null if they cannot be split. */
+  readonly keys: KeyWatch | null
   forward(record: StreamRecord<KOut, VOut>, childName?: string): void
   /** Returns the timestamp of the current input record, or the time of the current punctuation. */
   timestamp(): number

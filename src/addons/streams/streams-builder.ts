@@ -12,6 +12,7 @@ import { TableSource } from './dsl/table-source.ts'
 import type { Serde } from './serdes.ts'
 import { keyValueStoreBuilder } from './state/key-value-store.ts'
 import type { SourceNode, TimestampExtractor, Topology } from './topology.ts'
+import { meetInStore } from './dsl/table-meetings.ts'
 
 /** Options for reading a topic. */
 export interface Consumed<K, V> {
@@ -80,8 +81,15 @@ export class StreamsBuilder {
     const store = keyValueStoreBuilder(storeName, consumed)
     const isNamed = consumed.as !== undefined
     const table = new TableSource(graph.topology, name, () => store, isNamed)
-    graph.process(name, 'table', table.supplier, [source.name], isNamed ? [store] : [])
-    return new KTable({ ...source, name }, table)
+    graph.process(
+      { name, operator: 'table' },
+      table.supplier,
+      [source.name],
+      isNamed ? [store] : [],
+    )
+    const stage = { ...source, name }
+    if (isNamed) meetInStore(stage, storeName)
+    return new KTable(stage, table)
   }
 
   /**

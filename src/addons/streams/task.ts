@@ -50,6 +50,8 @@ import {
 import { DeferredTimes, feedsWindows, ObservedTime } from './stream-time.ts'
 import type { ProcessorNode, SinkNode, SubTopology, Topology } from './topology.ts'
 import { AsyncQueues, depthsOf, type SharedQueues } from './async-queues.ts'
+import type { KeyWatches } from './meetings.ts'
+import { watchRows } from './watched-rows.ts'
 
 export interface OutgoingRecord {
   readonly topic: string
@@ -101,6 +103,7 @@ export interface TaskOptions {
   /** Default: the task has its own queues. */
   readonly asyncQueues?: SharedQueues
   readonly drops?: DropListener
+  readonly keys?: KeyWatches
   readonly counts: RecordCounts
   /** Default: false. */
   readonly isExactlyOnce?: boolean
@@ -525,12 +528,14 @@ export class Task {
   }
 
   #processor(node: ProcessorNode): Receive {
-    const { now, after, topology, counts } = this.#options
+    const { now, after, topology, counts, keys } = this.#options
     const depth = this.#depths.get(node.name)!
-    const forward = this.#forwarder(node.name, node.waits === true ? depth + 1 : depth)
+    const toChildren = this.#forwarder(node.name, node.waits === true ? depth + 1 : depth)
+    const forward = watchRows(keys?.rowsOf(node.name) ?? [], toChildren)
     const context: OperatorContext = {
       taskId: this.id,
       partition: this.#options.partition,
+      keys: keys?.inputOf(node.name) ?? null,
       timestamp: () => this.#recordContext?.timestamp ?? this.#timestamp(),
       after,
       closed: this.#asyncQueues.closed,

@@ -2,10 +2,11 @@
 // the sub-topologies and records which topics must be co-partitioned. It does not process records.
 import { type DescribedNode, describeParts } from './describe.ts'
 import { StreamsError } from './errors.ts'
+import type { Meeting } from './meetings.ts'
 import type { OperatorSupplier } from './processor.ts'
 import type { RecordMetadata, Timestamp } from './record.ts'
 import type { Serde } from './serdes.ts'
-import type { StoreBuilder } from './state/state-store.ts'
+import { type StoreBuilder, storeKind } from './state/state-store.ts'
 
 /** Returns the event time of a record. With null or undefined, its Kafka timestamp applies. */
 export type TimestampExtractor<K, V> = (
@@ -118,6 +119,7 @@ export class Topology {
   readonly #nodesByStore = new Map<string, Set<string>>()
   readonly globalTables: GlobalTable[] = []
   readonly copartitions: Copartition[] = []
+  readonly meetings: Meeting[] = []
   /** The repartition topics, each with the partition count that the user specified, or null. */
   readonly repartitionTopics = new Map<string, number | null>()
   /** The repartition topics of `KTable.groupBy`, whose records add and subtract rows. */
@@ -188,6 +190,13 @@ export class Topology {
     return [...this.#nodesByStore.get(store)!].filter(
       (one, i) => i === 0 || CO_WRITERS.includes(this.operatorOf(one)),
     )
+  }
+
+  /** Returns the store in which a processor keeps the rows that it emits, if it has one. */
+  rowStoreOf(node: string): string | undefined {
+    const isOwn = ({ name, retentionMs }: StoreBuilder) =>
+      retentionMs === null && this.writersOf(name)[0] === node
+    return this.stores().find((store) => isOwn(store) && storeKind(store) === 'key-value')?.name
   }
 
   node(name: string): TopologyNode | undefined {

@@ -12,6 +12,7 @@ import {
   StreamsBuilder,
   TimeWindows,
 } from '../../../src/addons/streams/index.ts'
+import { SURVEY_FETCH_BYTES } from '../../../src/addons/streams/runtime/key-survey.ts'
 import { Replicas } from '../../../src/addons/streams/runtime/replicas.ts'
 import { StateDirectory } from '../../../src/addons/streams/runtime/state-directory.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
@@ -60,7 +61,10 @@ function watchFetches(kafka, topicId) {
       // The check of the last saved record reads uncommitted, unlike a restore.
       .filter(({ body }) => body.isolationLevel === 1)
       .flatMap(({ body }) => body.topics.filter((one) => one.topicId === topicId))
-      .flatMap(({ partitions }) => partitions.map(({ fetchOffset }) => fetchOffset))
+      .flatMap(({ partitions }) => partitions)
+      // The check for split keys reads a limited number of records, and restores nothing.
+      .filter(({ partitionMaxBytes }) => partitionMaxBytes !== SURVEY_FETCH_BYTES)
+      .map(({ fetchOffset }) => fetchOffset)
 }
 
 test.each(SAMPLED_GUARANTEES)(

@@ -84,6 +84,7 @@ export function aggregateStream<K, V, VR>(
       if (isMissing(key) || isMissing(value)) return context.dropIncomplete(key)
       const id = codec.idOf(key)
       const before = kept.read(id)
+      context.keys?.enter(id, record.timestamp, before === null)
       const newValue = fold(key, value, codec.valueOrNull(before))
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
@@ -112,6 +113,7 @@ export function aggregateWindows<K, V, VR>(
       const { key, value, headers } = record
       const id = codec.idOf(key)
       const before = kept.read(id, window.start)
+      context.keys?.enter(id, window.start, before === null)
       const newValue = fold(key, value, codec.valueOrNull(before))
       const timestamp = Math.max(record.timestamp, before?.timestamp ?? 0)
       const after = codec.storedOf(newValue, timestamp)
@@ -167,6 +169,7 @@ export function aggregateSessions<K, V, VR>(
       if (isLate) context.reportLate(store.name, timestamp, Math.max(time.ms, expired))
       if (isLate) return context.drop('late')
       const id = codec.idOf(key)
+      context.keys?.enter(id, timestamp, true)
       const update = (of: Window, after: Stored | null, change: Change<VR>) => {
         const before = cache !== null || flags.sendsOldValues ? kept.read(id, of) : null
         kept.apply(id, of, after)

@@ -24,6 +24,8 @@ import {
 import { aggregateSliding } from './sliding-aggregate.ts'
 import { StoredView, type TableView } from './table-view.ts'
 import { sessionGetter, windowGetter, WindowView } from './windowed-view.ts'
+import { describeNamed } from '../describe.ts'
+import type { EntryTime, Meeting } from '../meetings.ts'
 
 /** The store and the processors of one aggregation. `KR` is the key type of the results. */
 export interface Aggregation<K, KR, VR> {
@@ -31,6 +33,8 @@ export interface Aggregation<K, KR, VR> {
   readonly view: TableView<KR, VR>
   readonly key: Serde<KR>
   readonly closesAfterMs?: number
+  /** Two records of a key must meet if their times differ by at most `reachMs`. */
+  readonly meets: { readonly time: EntryTime; readonly reachMs: number }
   processor<V>(input: Input<K, V, VR>): OperatorSupplier<K, V, KR, Change<VR>>
 }
 
@@ -45,11 +49,28 @@ export interface StorePlan<K, VR> {
 
 export type AggregationKind<K, KR, VR> = (plan: StorePlan<K, VR>) => Aggregation<K, KR, VR>
 
+/** Returns the meeting of the processors that write an aggregation. */
+export function meetingOf(
+  {
+    store,
+    meets: { time, reachMs },
+  }: Pick<Aggregation<unknown, unknown, unknown>, 'store' | 'meets'>,
+  nodes: readonly string[],
+): Meeting {
+  // The changelog does not tell the streams of a cogroup apart, so it counts for the first.
+  const sides = nodes.map((node, i) =>
+    i > 0 ? { node } : { node, stored: { store: store.name, time } },
+  )
+  const by = describeNamed('the aggregation', store.name)
+  return { by, rule: 'all', sides, beforeMs: reachMs, afterMs: reachMs }
+}
+
 export function unwindowedKind<K, VR>({ name, serdes }: StorePlan<K, VR>): Aggregation<K, K, VR> {
   const store = keyValueStoreBuilder(name, serdes)
   const view = new StoredView(store)
   const { key } = serdes
-  return { store, view, key, processor: ({ fold }) => aggregateStream(store, fold, view) }
+  const meets = { time: 'timestamp', reachMs: Infinity } as const
+  return { store, view, key, meets, processor: ({ fold }) => aggregateStream(store, fold, view) }
 }
 
 export function windowedKind<K, VR>(
@@ -78,6 +99,9 @@ export function windowedKind<K, VR>(
       view,
       key: Serdes.timeWindowed(serdes.key, windowSizeMs),
       closesAfterMs: windows.graceMs,
+      meets: isSliding
+        ? { time: 'window-timestamp', reachMs: windowSizeMs }
+        : { time: 'window-start', reachMs: 0 },
       processor: (input) =>
         isSliding
           ? aggregateSliding(store, windows, input, view)
@@ -101,6 +125,7 @@ export function sessionKind<K, VR>(
       view,
       key: Serdes.sessionWindowed(serdes.key),
       closesAfterMs,
+      meets: { time: 'session-bounds', reachMs: windows.gapMs },
       processor: (input) => aggregateSessions(store, windows, input, { merge, flags: view }),
     }
   }

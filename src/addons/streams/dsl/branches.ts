@@ -21,8 +21,7 @@ export class Branches<K, V, Names extends string = never> {
     this.#stage = stage
     this.#splitter = graph.newName('KSTREAM-BRANCH-')
     graph.process<K, V, K, V>(
-      this.#splitter,
-      'stateless',
+      { name: this.#splitter, operator: 'stateless' },
       (context) => (record) => {
         const branch = this.#branches.find((each) => each.takes(record.key, record.value))
         if (branch !== undefined) context.forward(record, branch.child)
@@ -58,8 +57,7 @@ export class Branches<K, V, Names extends string = never> {
     // names identical.
     graph.newName(child)
     graph.process<K, V, K, V>(
-      child,
-      'stateless',
+      { name: child, operator: 'stateless' },
       (context) => (record) => context.forward(record),
       [this.#splitter],
     )

@@ -12,6 +12,7 @@ import {
   mergeOf,
   unwindowedKind,
   timeWindowsOf,
+  meetingOf,
 } from './aggregation.ts'
 import type { KGroupedStream } from './k-grouped-stream.ts'
 import type { KTable } from './k-table.ts'
@@ -130,11 +131,17 @@ function cogrouped<K, KR, VR>(
   const parents = members.map(({ aggregator }, i) => {
     const name = graph.newName('COGROUPKSTREAM-AGGREGATE-')
     const input = { name: `${storeName}-${i}`, fold: foldOf(initializer, aggregator) }
-    graph.process(name, 'aggregate', created.processor(input), [stages[i]!.name], [created.store])
+    graph.process(
+      { name, operator: 'aggregate' },
+      created.processor(input),
+      [stages[i]!.name],
+      [created.store],
+    )
     return name
   })
+  graph.topology.meetings.push(meetingOf(created, parents))
   const name = graph.newName('COGROUPKSTREAM-MERGE-')
-  graph.process(name, 'table-operator', forwardAll, parents)
+  graph.process({ name, operator: 'table-operator' }, forwardAll, parents)
   const sources = copartition(`the cogroup ${name}`, ...stages)
   const { key, closesAfterMs } = created
   const result = { ...stages[0]!, name, key, value: serdes.value, sources, closesAfterMs }

@@ -25,6 +25,8 @@ import { addRepartitionNodes, copartition, keySerde, type Stage, valueSerde } fr
 import { tolerantGetter } from './table-changes.ts'
 import { TableSource } from './table-source.ts'
 import type { TableParts, TableView } from './table-view.ts'
+import { idEncoderOf } from '../binary-serde.ts'
+import { meetLookups, meetRows } from './table-meetings.ts'
 
 /** Options of a foreign-key join. */
 export interface TableJoined<VR> {
@@ -66,12 +68,15 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
   const foreign = keySerde(others.stage, undefined, 'a foreign-key join')
   others.view.sendOldValues(true)
   rows.view.sendOldValues(true)
+  const by = `the join ${names.result}`
   const meets = (table: Stage<unknown, unknown>, source: string) =>
-    copartition(`the join ${names.result}`, table, { ...table, sources: new Set([source]) })
+    copartition(by, table, { ...table, sources: new Set([source]) })
 
-  graph.process(names.subscriber, 'table-operator', subscribe(join, { key, value, foreign }), [
-    rows.stage.name,
-  ])
+  graph.process(
+    { name: names.subscriber, operator: 'table-operator' },
+    subscribe(join, { key, value, foreign }),
+    [rows.stage.name],
+  )
   const outward = { ...names.outward, key: foreign, value: subscriptionSerde, partitions: null }
   addRepartitionNodes(rows.stage, outward, [names.subscriber])
   meets(others.stage, outward.source)
@@ -79,15 +84,13 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
   const store = keyValueStoreBuilder(names.store, { key: Serdes.bytes, value: subscriptionSerde })
   const stores = [store, ...others.view.stores()]
   graph.process(
-    names.receiver,
-    'table-operator',
+    { name: names.receiver, operator: 'table-operator' },
     receive(store, others.view, foreign),
     [outward.source],
     stores,
   )
   graph.process(
-    names.notifier,
-    'table-operator',
+    { name: names.notifier, operator: 'table-operator' },
     notify<KO, VO>(store, foreign),
     [others.stage.name],
     [store],
@@ -104,22 +107,38 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
   addRepartitionNodes(rows.stage, back, [names.receiver, names.notifier])
   const sources = meets(rows.stage, back.source)
   const resolver = resolve(join, rows.view, { key, value }, names)
-  graph.process(names.resolver, 'table-operator', resolver, [back.source], rows.view.stores())
+  graph.process(
+    { name: names.resolver, operator: 'table-operator' },
+    resolver,
+    [back.source],
+    rows.view.stores(),
+  )
+  meetRows(by, rows.stage)
+  meetLookups(by, names.receiver, others.stage, Infinity)
   if (!join.isLeft) {
     const sink = { name: names.recheck, topic: outward.topic, key: foreign, value: outward.value }
     graph.topology.add({ kind: 'sink', ...sink }, [names.resolver])
   }
 
   const stage = { ...rows.stage, name: names.result, value: joined.value ?? null, sources }
+  return addResultTable(stage, names, joined.as !== undefined)
+}
+
+function addResultTable<K, VR>(
+  stage: Stage<K, VR>,
+  names: { readonly results: string; readonly resolver: string },
+  isNamed: boolean,
+): KTable<K, VR> {
+  const { graph } = stage
   // Build the store lazily, because the serde is required only if the results are materialized.
   const resultsOf = () =>
     keyValueStoreBuilder(names.results, {
-      key,
+      key: keySerde(stage, undefined, 'a foreign-key join'),
       value: valueSerde(stage, undefined, 'a foreign-key join'),
     })
   const table = new TableSource(graph.topology, stage.name, resultsOf, false)
-  graph.process(stage.name, 'table-operator', table.supplier, [names.resolver])
-  if (joined.as !== undefined) table.stores()
+  graph.process({ name: stage.name, operator: 'table-operator' }, table.supplier, [names.resolver])
+  if (isNamed) table.stores()
   return graph.factories.table(stage, table)
 }
 
@@ -223,6 +242,7 @@ function receive<KO, VO>(
     const subscriptions = context.getStateStore(store)
     const get = tolerantGetter(context, others)
     const count = context.watchJoin(store, others.stores()[0]!)
+    const idOf = idEncoderOf(foreign)
     return (record) => {
       const { key, value: subscription } = record
       const { instruction, rowKey, partition, hash } = subscription
@@ -231,8 +251,11 @@ function receive<KO, VO>(
         const id = Buffer.concat([packFields([foreign.serialize(key)]), rowKey])
         subscriptions.put(id, leaves ? null : subscription)
       }
+      if (leaves && key !== null) context.keys?.remove(idOf(key))
       if (instruction === 'leave') return
       const found = key === null ? null : get(key)
+      if (found === null && key !== null && !leaves)
+        context.keys?.enter(idOf(key), record.timestamp, true)
       count(key, found !== null)
       if (instruction === (found === null ? 'answer-if-found' : 'answer-if-missing')) return
       const other = leaves ? null : (found?.value ?? null)

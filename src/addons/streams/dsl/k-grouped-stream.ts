@@ -14,6 +14,7 @@ import {
   mergeOf,
   unwindowedKind,
   timeWindowsOf,
+  meetingOf,
 } from './aggregation.ts'
 import { CogroupedKStream, type Grouping } from './cogrouped-k-stream.ts'
 import type { KTable } from './k-table.ts'
@@ -76,12 +77,12 @@ abstract class Aggregations<K, V, KR> {
     const { retentionMs = 0 } = materialized
     const created = kind({ name: storeName, serdes, retentionMs, isShared: false })
     graph.process(
-      name,
-      'aggregate',
+      { name, operator: 'aggregate' },
       created.processor({ name: storeName, fold }),
       [from.name],
       [created.store],
     )
+    graph.topology.meetings.push(meetingOf(created, [name]))
     const { key, closesAfterMs = from.closesAfterMs } = created
     const result = { ...from, name, key, value: serdes.value, closesAfterMs }
     return graph.factories.table(result, created.view)

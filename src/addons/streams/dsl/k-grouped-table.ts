@@ -86,8 +86,7 @@ export class KGroupedTable<K, V> {
     const store = tableStore(storeName, this.#stage, materialized, null)
     const view = new StoredView(store)
     graph.process(
-      name,
-      'table-operator',
+      { name, operator: 'table-operator' },
       aggregateTable(store, add, subtract, view),
       [source],
       [store],

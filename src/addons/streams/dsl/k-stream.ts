@@ -25,10 +25,11 @@ import {
   valueSerde,
 } from './stage.ts'
 import { joinStreams, type StreamJoined } from './stream-join.ts'
-import { earlyJoinCheck, joinRecords } from './stream-table-join.ts'
+import { joinRecords, missReporter } from './stream-table-join.ts'
 import type { JoinKind } from './table-join.ts'
 import { TableSource } from './table-source.ts'
 import type { ValueGetter } from './table-view.ts'
+import { meetInStore, meetLookups } from './table-meetings.ts'
 
 /** The function with which an operator processes one record. */
 type Handle<K, V, KR, VR> = (record: StreamRecord<K, V>, context: OperatorContext<KR, VR>) => void
@@ -217,7 +218,7 @@ export class KStream<K, V> {
     const left = this.#stage
     const right = other.stage
     const name = left.graph.newName('KSTREAM-MERGE-')
-    left.graph.process(name, 'stateless', forwardAll, [left.name, right.name])
+    left.graph.process({ name, operator: 'stateless' }, forwardAll, [left.name, right.name])
     return new KStream({
       ...left,
       name,
@@ -262,9 +263,11 @@ export class KStream<K, V> {
     const store = tableStore(storeName, from, materialized, from.value)
     const isNamed = materialized.as !== undefined
     const table = new TableSource(graph.topology, name, () => store, isNamed)
-    graph.process(name, 'table', table.supplier, [from.name], isNamed ? [store] : [])
+    graph.process({ name, operator: 'table' }, table.supplier, [from.name], isNamed ? [store] : [])
     const key = from.key ?? keySerde(from, materialized.key, 'toTable')
-    return graph.factories.table({ ...from, name, key }, table)
+    const stage = { ...from, name, key }
+    if (isNamed) meetInStore(stage, storeName)
+    return graph.factories.table(stage, table)
   }
 
   /** Groups the records by their key, for an aggregation. */
@@ -358,7 +361,7 @@ export class KStream<K, V> {
     const { graph } = this.#stage
     const name = graph.newName('KSTREAM-PROCESSOR-')
     const checked = customProcessor(requireSynchronous('process', supplier))
-    graph.process(name, 'custom', checked, [this.#stage.name], options.stores)
+    graph.process({ name, operator: 'custom' }, checked, [this.#stage.name], options.stores)
     return new KStream({ ...withNewKeysAndValues(this.#stage, options), name })
   }
 
@@ -376,7 +379,7 @@ export class KStream<K, V> {
       customProcessor(requireSynchronous('processValues', supplier)),
       key,
     )
-    graph.process(name, 'custom', checked, [this.#stage.name], options.stores)
+    graph.process({ name, operator: 'custom' }, checked, [this.#stage.name], options.stores)
     return new KStream({ ...this.#stage, name, value: options.value ?? null })
   }
 
@@ -410,17 +413,22 @@ export class KStream<K, V> {
     if ('source' in table) {
       sources = copartition(`the join ${name}`, from, table.source.stage)
       stores = table.source.view.stores()
+      meetLookups(`the join ${name}`, name, table.source.stage, 0)
     }
     const supplier: OperatorSupplier<K, V, K> = (context) => {
       const get =
         'source' in table ? table.source.view.getter(context, 'latest') : table.getter(context)
-      const missed =
-        'source' in table ? earlyJoinCheck(context, table.source.stage.sources, stores) : null
+      const missed = 'source' in table ? missReporter(context, table.source.stage, stores) : null
       const count = context.watchJoin(how, 'source' in table ? stores[0]! : table.store)
       const join = { select, joiner, isLeft, missed, count }
       return joinRecords(context, get as ValueGetter<unknown, unknown>, join)
     }
-    graph.process(name, isGlobal ? 'global-lookup' : 'lookup', supplier, [from.name], stores)
+    graph.process(
+      { name, operator: isGlobal ? 'global-lookup' : 'lookup' },
+      supplier,
+      [from.name],
+      stores,
+    )
     if (isLeft) graph.keepNullKeysBefore(name)
     return new KStream({ ...from, name, value: null, sources })
   }
@@ -451,8 +459,7 @@ export class KStream<K, V> {
     const { graph } = this.#stage
     const name = graph.newName(prefix)
     graph.process<K, V, KR, VR>(
-      name,
-      'stateless',
+      { name, operator: 'stateless' },
       (context) => (record) => handle(record, context),
       [this.#stage.name],
     )

@@ -12,6 +12,8 @@ import { mapChange } from './table-changes.ts'
 import { type JoinKind, joinTables, materializeJoin } from './table-join.ts'
 import { MappedTable } from './table-operators.ts'
 import type { TableParts, TableView } from './table-view.ts'
+import { describeNamed } from '../describe.ts'
+import { meetRows } from './table-meetings.ts'
 
 /**
  * A table with the latest value of each key. Operators do not change the rows of the table that
@@ -60,8 +62,7 @@ export class KTable<K, V> {
     const { graph } = this.#stage
     const name = graph.newName('KTABLE-TOSTREAM-')
     graph.process<K, Change<V>, K, V | null>(
-      name,
-      'stateless',
+      { name, operator: 'stateless' },
       (context) => (record) => context.forward(withValue(record, record.value.newValue)),
       [this.#stage.name],
     )
@@ -133,8 +134,7 @@ export class KTable<K, V> {
     const select = requireSynchronous('groupBy', selector)
     const needs = { sendsOldValues: true, retractsFailedRows: true }
     graph.process<K, Change<V>, KR, Change<VR>>(
-      name,
-      'table-operator',
+      { name, operator: 'table-operator' },
       (context) => (record) => {
         const regroup = (value: V | null) => {
           const pair = value === null ? null : select(record.key, value)
@@ -157,6 +157,7 @@ export class KTable<K, V> {
       [this.#stage.name],
     )
     this.#view.sendOldValues(true)
+    meetRows(describeNamed('the grouping', name), this.#stage)
     const { key, value } = grouped
     const stage: Stage<KR, Change<VR>> = {
       ...this.#stage,
@@ -177,7 +178,7 @@ export class KTable<K, V> {
     const { graph } = this.#stage
     const name = graph.newName(prefix)
     const table = new MappedTable(this.#view, map, { isFilter })
-    graph.process(name, 'table-operator', table.supplier, [this.#stage.name])
+    graph.process({ name, operator: 'table-operator' }, table.supplier, [this.#stage.name])
     return new KTable({ ...this.#stage, name, value }, table)
   }
 
@@ -221,9 +222,11 @@ export class KTable<K, V> {
     const { graph } = this.#stage
     const right = other.source
     const name = graph.newName('KTABLE-MERGE-')
-    const sources = copartition(`the ${kind} join ${name}`, this.#stage, right.stage)
+    const by = `the ${kind} join ${name}`
+    const sources = copartition(by, this.#stage, right.stage)
     const join = requireSynchronous(operator, joiner)
     const table = joinTables(this.source, right, { name, kind, joiner: join })
+    meetRows(by, this.#stage, right.stage)
     const graces = [this.#stage, right.stage].flatMap(({ closesAfterMs }) => closesAfterMs ?? [])
     const closesAfterMs = graces.length === 0 ? undefined : Math.max(...graces)
     const given = result ?? {}

@@ -52,17 +52,17 @@ export function aggregateSliding<K, V, VR>(
     const kept = context.getStateStore(store)
     const time = context.observedTime(name)
     const expired = expiredAtRestore(context, kept)
-    const { codec } = kept
-    const cache = windowedCache(context, codec, flags)
+    const cache = windowedCache(context, kept.codec, flags)
     const movesOf = (record: StreamRecord<K, V>): WindowUpdates => {
       const { key, value, timestamp, headers } = record
-      const id = codec.idOf(key)
+      const id = kept.codec.idOf(key)
+      context.keys?.enter(id, timestamp, true)
       // Aggregates stay serialized, because the user's function may modify its copy.
       const nearby = kept.readRange(id, timestamp - 2 * sizeMs, timestamp + 1)
       const before = new Map(nearby.map(({ time, stored }) => [time, stored]))
       const written: WrittenWindow[] = []
       const write = (start: number, newValue: VR | null, timestamp: number) => {
-        const after = codec.storedOf(newValue, timestamp)
+        const after = kept.codec.storedOf(newValue, timestamp)
         // As in Kafka Streams, a record can create the same window twice, so `before` may be stale.
         const old = cache !== null || flags.sendsOldValues ? kept.read(id, start) : null
         kept.apply(id, start, after)
@@ -71,10 +71,10 @@ export function aggregateSliding<K, V, VR>(
         if (cache !== null) {
           return cache.put({ id: windowedId(id, window), before: old, after, timestamp, headers })
         }
-        const oldValue = codec.valueOrNull(old)
+        const oldValue = kept.codec.valueOrNull(old)
         context.forward({ key: { key, window }, value: { newValue, oldValue }, timestamp, headers })
       }
-      const read = (start: number) => codec.value(before.get(start)!.value)
+      const read = (start: number) => kept.codec.value(before.get(start)!.value)
       let hasAdded = false
       let hasFailed = false
       const attempt = windowUpdater(context)

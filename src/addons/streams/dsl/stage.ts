@@ -78,8 +78,7 @@ export class Graph {
   }
 
   process<KIn, VIn, KOut, VOut>(
-    name: string,
-    operator: Operator,
+    { name, operator }: { readonly name: string; readonly operator: Operator },
     supplier: OperatorSupplier<KIn, VIn, KOut, VOut>,
     parents: readonly string[],
     stores: readonly StoreBuilder[] = [],
@@ -152,7 +151,9 @@ export function addRepartition<K, V>(
     const created = { from: stage.name, source, keepsNullKeys: false }
     graph.passages.set(topic, created)
     const filter = isGenerated ? numbered[1]! : `${topic}-filter`
-    graph.process(filter, 'stateless', withKey(created, stage.isMisplaced), [stage.name])
+    graph.process({ name: filter, operator: 'stateless' }, withKey(created, stage.isMisplaced), [
+      stage.name,
+    ])
     const partitions = passage.partitions ?? null
     addRepartitionNodes({ ...stage, name: filter }, { topic, sink, source, key, value, partitions })
   } else if (known.from !== stage.name) throw nameTaken(topic)

@@ -94,11 +94,28 @@ export function joinStreams<K, V, VO, VR>(
   const unmatched = kind === 'inner' ? null : unmatchedStoreBuilder(names.unmatched, key, values)
   const parts = { kind, joiner: join, windows, stores, unmatched }
   const all = [stores.left, stores.right, ...(unmatched === null ? [] : [unmatched])]
-  graph.process(names.left, 'join-left', sideOf(parts, 'left'), [left.name], all)
-  graph.process(names.right, 'join-right', sideOf(parts, 'right'), [right.name], all)
-  graph.process(names.merge, 'stateless', forwardAll, [names.left, names.right])
+  graph.process(
+    { name: names.left, operator: 'join-left' },
+    sideOf(parts, 'left'),
+    [left.name],
+    all,
+  )
+  graph.process(
+    { name: names.right, operator: 'join-right' },
+    sideOf(parts, 'right'),
+    [right.name],
+    all,
+  )
+  graph.process({ name: names.merge, operator: 'stateless' }, forwardAll, [names.left, names.right])
   if (kind !== 'inner') graph.keepNullKeysBefore(names.merge)
-  const sources = copartition(`the ${kind} join ${names.merge}`, left, right)
+  const by = `the ${kind} join ${names.merge}`
+  const sources = copartition(by, left, right)
+  const sides = (['left', 'right'] as const).map((side) => ({
+    node: names[side],
+    stored: { store: stores[side].name, time: 'window-start' as const },
+  }))
+  const { beforeMs, afterMs } = windows
+  graph.topology.meetings.push({ by, rule: 'pair', sides, beforeMs, afterMs })
   return { ...left, name: names.merge, key, value: null, sources }
 }
 
@@ -157,6 +174,7 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
         context.reportLate(stores.left.name, timestamp, time.ms)
       // Store the record first, so that later records still find it if a downstream operator fails.
       const id = mine.codec.idOf(key)
+      context.keys?.enter(id, timestamp, true)
       mine.write(id, timestamp, mine.codec.storedOf(value, timestamp), timestamp)
       const isDue = unmatched !== null && unmatched.lookedTo + aheadMs + windows.graceMs < time.ms
       if (isDue && timestamp === time.ms) sendUnmatched(parts, context, record)

@@ -5,6 +5,8 @@ import { type StreamRecord, withValue } from '../record.ts'
 import type { CountLookup } from '../record-counts.ts'
 import type { StateStore, StoreBuilder } from '../state/state-store.ts'
 import type { ValueGetter } from './table-view.ts'
+import { idEncoderOf } from '../binary-serde.ts'
+import type { Stage } from './stage.ts'
 
 export function joinRecords<K, V>(
   context: OperatorContext<K>,
@@ -15,7 +17,7 @@ export function joinRecords<K, V>(
     isLeft: boolean
     count: CountLookup
     /** Called for a key that the table lacks. Null for a global table. */
-    missed: (() => void) | null
+    missed: ((key: unknown, timestamp: number) => void) | null
   },
 ): (record: StreamRecord<K, V>) => void {
   return (record) => {
@@ -28,17 +30,31 @@ export function joinRecords<K, V>(
       // The selector of a global table returns null on purpose, to skip a record.
       return how.missed === null ? context.drop('null-key-or-value') : context.dropIncomplete(key)
     }
-    if (other === null && of !== null) how.missed?.()
+    if (other === null && of !== null) how.missed?.(of, record.timestamp)
     if (other === null && !how.isLeft) return
     context.forward(withValue(record, how.joiner(value, other, key)))
   }
 }
 
+/** Returns a function to call for each record without a match. */
+export function missReporter(
+  context: OperatorContext,
+  table: Stage<unknown, unknown>,
+  stores: readonly StoreBuilder[],
+): (key: unknown, timestamp: number) => void {
+  const checkEarlyJoin = earlyJoinCheck(context, table.sources, stores)
+  const idOf = table.key && idEncoderOf(table.key)
+  return (key, timestamp) => {
+    context.keys?.enter(idOf!(key), timestamp, true)
+    checkEarlyJoin()
+  }
+}
+
 /**
- * Returns a function to call for each record without a match. It reports a table that is empty only
- * because all its rows have later timestamps, as when old events meet a table that was just loaded.
+ * Returns a function that reports a table that is empty only because all its rows have later
+ * timestamps, as when old events meet a table that was just loaded.
  */
-export function earlyJoinCheck(
+function earlyJoinCheck(
   context: OperatorContext,
   tableSources: ReadonlySet<string>,
   stores: readonly StoreBuilder[],

@@ -89,8 +89,7 @@ export function suppress<K, V>({ stage, view }: TableParts<K, V>, how: Suppresse
   // The buffer measures time by the updates that it receives, so a cache would change its results.
   view.disableCache()
   graph.process(
-    name,
-    'table-operator',
+    { name, operator: 'table-operator' },
     suppressProcessor(store, serdes.key, how, waitMs),
     [stage.name],
     [store],

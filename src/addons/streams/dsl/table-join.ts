@@ -40,9 +40,19 @@ export function joinTables<K, V, VO, VR>(
   )
   const fromLeft = graph.newName('KTABLE-JOINTHIS-')
   const fromRight = graph.newName('KTABLE-JOINOTHER-')
-  graph.process(fromLeft, 'table-operator', sides.fromLeft, [left.stage.name], rightStores)
-  graph.process(fromRight, 'table-operator', sides.fromRight, [right.stage.name], leftStores)
-  graph.process(how.name, 'table-operator', forwardAll, [fromLeft, fromRight])
+  graph.process(
+    { name: fromLeft, operator: 'table-operator' },
+    sides.fromLeft,
+    [left.stage.name],
+    rightStores,
+  )
+  graph.process(
+    { name: fromRight, operator: 'table-operator' },
+    sides.fromRight,
+    [right.stage.name],
+    leftStores,
+  )
+  graph.process({ name: how.name, operator: 'table-operator' }, forwardAll, [fromLeft, fromRight])
   // A window could expire from one table while the update that joins with it is still in a cache.
   if (table.stores().some(({ retentionMs }) => retentionMs !== null)) {
     for (const node of topology.upstreamOf(how.name)) topology.uncached.add(node)
@@ -65,7 +75,7 @@ export function materializeJoin<K, V>(
   // Lookups and `suppress` would miss an update that waits in the cache of a joined table.
   view.disableCache()
   view.retractFailedRows?.()
-  stage.graph.process(name, 'table-operator', supplier, [stage.name], [store])
+  stage.graph.process({ name, operator: 'table-operator' }, supplier, [stage.name], [store])
   return { stage: { ...stage, name }, view: table }
 }
 

@@ -397,6 +397,11 @@ export class ActiveTask {
     return lowest
   }
 
+  /** Returns true if one of the task's changelogs has had a record. */
+  hasState(): boolean {
+    return [...this.#changelogEnds.values()].some((end) => end > 0)
+  }
+
   hasInput(): boolean {
     return this.#inputs.some((position) => position.queue.length > 0 || hasUnfetched(position))
   }

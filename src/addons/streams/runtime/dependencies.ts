@@ -19,18 +19,32 @@ export interface Dependencies {
 /** Returns the dependencies of each sub-topology, indexed by its ID. */
 export function dependenciesOf(topology: Topology): Dependencies[] {
   const parts = topology.subTopologies()
+  const readers = readersOf(topology, parts)
+  return parts.map((part) => {
+    const downstream = downstreamOf(part, readers)
+    const writers = parts.filter((one) => readers[one.id]!.includes(part) && !downstream.has(one))
+    return { hasReaders: readers[part.id]!.length > 0, writers: writers.map(({ id }) => id) }
+  })
+}
+
+/** Returns, for each sub-topology, those that read its output. */
+export function readersOf(topology: Topology, parts: readonly SubTopology[]): SubTopology[][] {
   const reads = ({ nodes }: SubTopology, topic: string): boolean =>
     nodes.some((node) => node.kind === 'source' && topology.reads(node, topic))
-  const readers = parts.map(({ nodes }) => {
+  return parts.map(({ nodes }) => {
     const topics = nodes.flatMap((node) =>
       node.kind === 'sink' && typeof node.topic === 'string' ? node.topic : [],
     )
     return parts.filter((part) => topics.some((topic) => reads(part, topic)))
   })
-  return parts.map((part) => {
-    const downstream = new Set([part])
-    for (const { id } of downstream) for (const reader of readers[id]!) downstream.add(reader)
-    const writers = parts.filter((one) => readers[one.id]!.includes(part) && !downstream.has(one))
-    return { hasReaders: readers[part.id]!.length > 0, writers: writers.map(({ id }) => id) }
-  })
+}
+
+/** Returns a sub-topology and all that its output reaches. */
+export function downstreamOf(
+  part: SubTopology,
+  readers: readonly SubTopology[][],
+): Set<SubTopology> {
+  const downstream = new Set([part])
+  for (const { id } of downstream) for (const reader of readers[id]!) downstream.add(reader)
+  return downstream
 }

@@ -1,14 +1,7 @@
 // Reads the records that show what an earlier run of an application has done.
 import { binaryString } from '../../../../protocol/records/binary.ts'
 import { Codecs } from '../../../../protocol/records/index.ts'
-import {
-  type Client,
-  consume,
-  type ConsumedRecord,
-  LATEST,
-  listOffsets,
-  type TopicPartition,
-} from '../../../client/index.ts'
+import { type Client, consume, type ConsumedRecord } from '../../../client/index.ts'
 import { partitionOfKey } from '../../../client/partitioner.ts'
 import { describeKey } from '../failure-policy.ts'
 
@@ -31,20 +24,6 @@ export async function findRecord(
   for await (const records of consume(client, topic, options))
     for (const record of records) if (matches(record)) return record
   return undefined
-}
-
-/** Returns true if a partition has a record with this key. It looks at the latest records first. */
-export async function hasKey(
-  client: Client,
-  { topic, partition }: TopicPartition,
-  key: Uint8Array,
-): Promise<boolean> {
-  const end = (await listOffsets(client, topic, [partition], LATEST)).get(partition) ?? 0
-  const matches = (record: ConsumedRecord) =>
-    record.key !== null && Buffer.compare(record.key, key) === 0
-  for (const start of new Set([Math.max(0, end - CHECKED_RECORDS), 0]))
-    if (await findRecord(client, topic, matches, new Map([[partition, start]]))) return true
-  return false
 }
 
 /** Returns true if a changelog exists, and has a key whose last record is not a tombstone. */

@@ -48,6 +48,8 @@ export interface TaskGroupOptions {
   readonly clock: Clock
   /** Returns the groups of this instance that write this group's input. */
   readonly upstream: () => readonly TaskGroup[]
+  /** Returns a promise if split keys are suspected, which rejects if nothing may be written. */
+  readonly checkKeys: () => Promise<void> | null
   /** Returns the number of groups of this instance. */
   readonly groupCount: () => number
   /** Resolves when an output topic exists. */
@@ -259,6 +261,8 @@ export class TaskGroup {
   async flush(): Promise<void> {
     const { client, awaitTopic, failed, key, monitor, writer } = this.#options
     while (!this.#emitCached()) await client.yieldToEventLoop()
+    const verdict = this.#options.checkKeys()
+    if (verdict !== null) await verdict
     const tasks = this.#openTasks()
     const parts = tasks.map(({ active, outbox }) => {
       active.task.assertDrained()

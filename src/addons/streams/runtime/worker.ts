@@ -34,10 +34,10 @@ import { Outbox } from './outbox.ts'
 import { OutputRetention } from './output-retention.ts'
 import type { OutputWriter } from './output-writers.ts'
 import { allTopicsOf, type Names, type PlannedTask } from './plan.ts'
-import { KeyPartitions } from './key-partitions.ts'
 import type { Planner } from './planner.ts'
 import type { Prepare } from './preparation.ts'
 import { fetchTopicOffsets, type Replica, type Replicas } from './replicas.ts'
+import { SplitKeys } from './split-keys.ts'
 import type { StallMonitor } from './stall-monitor.ts'
 import type { Standbys } from './standbys.ts'
 import { FLUSH_BYTES, type OpenTask, TaskGroup } from './task-group.ts'
@@ -91,7 +91,7 @@ export class Worker {
   readonly #tasks = new Map<string, OpenTask>()
   /** By sub-topology ID if its tasks run together, and otherwise by task ID. */
   readonly #groups = new Map<number | string, TaskGroup>()
-  readonly #keyPartitions: KeyPartitions
+  readonly #splitKeys: SplitKeys
   readonly #outputRetention: OutputRetention
   readonly #layouts = new Map<string, Layout>()
   readonly #dependencies: readonly Dependencies[]
@@ -111,7 +111,7 @@ export class Worker {
 
   constructor(options: WorkerOptions) {
     this.#options = options
-    this.#keyPartitions = new KeyPartitions(options)
+    this.#splitKeys = new SplitKeys(options)
     this.#outputRetention = new OutputRetention(options)
     this.#dependencies = dependenciesOf(options.topology)
     this.#watermarks = new Watermarks(options, this.#dependencies)
@@ -173,6 +173,7 @@ export class Worker {
       }
       task.isVerified = true
     }
+    await this.#splitKeys.prepare(this.tasks())
     const groups = this.#readyGroups()
     for (const group of groups) group.throttle()
     const flushes = await Promise.allSettled(groups.map((group) => group.flush()))
@@ -272,6 +273,7 @@ export class Worker {
     if (errors.some(needsAssignment)) consumer.rejoin()
     if (errors.length > 0) throw errors.find(isFinal) ?? errors[0]
     this.#watermarks.refresh(this.tasks())
+    this.#splitKeys.refresh()
     this.#round++
     for (const group of groups) group.endRound(this.#round)
     if (!this.tasks().some((task) => task.hasInput())) this.#options.drops.caughtUp()
@@ -306,7 +308,6 @@ export class Worker {
       const check = persist(() => schemas.check(topic, topicId))
       await monitor.during(requestWait('to check the schemas', [topic]), check)
     }
-    await this.#keyPartitions.check(polled)
     for (const fetched of polled) {
       const task = this.#taskOf(fetched)
       await task?.active.prepare(fetched)
@@ -346,7 +347,8 @@ export class Worker {
 
   /** Returns the wall-clock time at which `work` must be called even if no records arrive. */
   nextWork(): number {
-    return minOf(this.#readyGroups().map((group) => group.nextWork()))
+    const times = this.#readyGroups().map((group) => group.nextWork())
+    return times.length === 0 ? Infinity : minOf(times, this.#splitKeys.nextWork())
   }
 
   /** Closes all tasks. Deliveries in progress reject. */
@@ -439,6 +441,7 @@ export class Worker {
       consumer,
       clock,
       upstream: () => writers.flatMap((id) => this.#groups.get(id) ?? []),
+      checkKeys: () => this.#splitKeys.check(),
       groupCount: () => this.#groups.size,
       awaitTopic: (topic) => this.#awaitTarget(topic),
       wrote: (results) => this.#notifyReaders(results),
@@ -479,6 +482,7 @@ export class Worker {
       log: (store, key, value, timestamp) =>
         outbox.changelog(store).put(binaryString(key), value, timestamp),
       changelog: (store) => outbox.changelog(store),
+      keys: this.#splitKeys.watchesOf(planned),
       asyncQueues: group.asyncQueues,
       entries: (store) => replicas.get(store)?.entries() ?? new MemoryEntries(),
     })

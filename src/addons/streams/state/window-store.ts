@@ -51,7 +51,7 @@ export interface WindowStoreOptions {
  * Kafka Streams writes a sequence number after the window start. It is 0 unless duplicates are
  * retained.
  */
-const SEQUENCE_BYTES = 4
+export const SEQUENCE_BYTES = 4
 
 /** A window store, from ProcessorContext.getStateStore(). */
 export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> {

@@ -1,6 +1,6 @@
 // Tests that a job stops exactly if the partitioners of its inputs would make its results wrong.
 import { describe, expect, test } from 'vitest'
-import { Serdes, TimeWindows } from '../../../src/addons/streams/index.ts'
+import { JoinWindows, Serdes, Suppressed, TimeWindows } from '../../../src/addons/streams/index.ts'
 import { partitionOfKey, produce } from '../../../src/client/index.ts'
 import { sampleOf } from '../../support/sample.ts'
 import { text } from './stage.ts'
@@ -71,14 +71,14 @@ test.each(sampleOf(CASES, 4))(
   },
 )
 
-test('recognizes two hashes although the sampled keys differ', async () => {
+test('continues with two hashes while no key is in both topics', async () => {
   const { joined, messages } = await setUp(
     'murmur2',
     'crc32',
     KEYS.map((key) => `other ${key}`),
   )
   await joined('primary key')
-  expect(messages).toEqual([expect.stringMatching(/fit .*crc32.*producer of rows/)])
+  expect(messages).toEqual([])
 })
 
 test.each([
@@ -136,9 +136,11 @@ test('a join continues if the copies of a row arrive one by one', async () => {
   const { run, send, cluster, messages } = await virtualStage({ in: 3, rows: 3 })
   const streams = await run((builder) => JOINS['new key'](builder, rows(builder)))
   for (const key of KEYS.slice(0, 8)) {
+    await send('in', [key], { key })
+    await cluster.pass(100)
     for (const partition of [0, 1, 2]) {
       await send('rows', [key], { key, partition })
-      await cluster.pass(100)
+      await cluster.pass(partition === 0 ? 5000 : 100)
     }
   }
   await cluster.pass(5000)
@@ -242,16 +244,158 @@ describe('an aggregation', () => {
     expect(messages).toEqual([])
   })
 
-  test.each([2, 3])('continues after a dummy record in each of %i partitions', async (count) => {
-    const { send, run, cluster, messages } = await virtualStage({ in: count })
-    const streams = await run(windowed)
-    for (let i = 0; i < 5 * count; i++) {
-      await send('in', ['x'], { key: 'tick', partition: i % count })
-      await cluster.pass(100)
-    }
-    await cluster.pass(5000)
-    expect([streams.state, messages]).toEqual(['RUNNING', []])
+  test.each([
+    ['a filter', counting((stream) => stream.filter(() => true))],
+    ['windows', windowed],
+  ])('with %s stops for a key that is in every partition', async (_, define) => {
+    const { send, run, messages, values } = await virtualStage({ in: 3, out: 1 })
+    for (const partition of [0, 1, 2]) await send('in', ['x'], { partition, timestamp: 1000 })
+    await run(define)
+    expect([messages, await values('out')]).toEqual([STOPPED, []])
   })
+
+  test('ignores the keys that a filter drops, also after a restart', async () => {
+    const stage = await setUp('crc32', 'crc32')
+    await stage.create('out', 1)
+    for (let i = 0; i < 2; i++) {
+      for (const partition of [0, 1]) await stage.send('in', ['x'], { key: '', partition })
+      await stage.run(counting((stream) => stream.filter((key) => key !== '')))
+      await stage.close()
+    }
+    expect([await totals(stage), stage.messages]).toEqual([KEYS.map(() => '1'), []])
+  })
+
+  test('finds one stray among more keys than it remembers', async () => {
+    const { admin, pass, run, send, cluster, messages } = await virtualStage({ in: 3 })
+    const keys = Array.from({ length: 12_000 }, (_, i) => Buffer.from(`${i}`))
+    await pass(
+      produce(
+        admin,
+        'in',
+        keys.map((key) => ({ key, value: key })),
+      ),
+    )
+    await run((builder) => builder.stream('in', text).groupByKey().count())
+    await send('in', ['x'], { key: '11999', partition: (partitionOfKey('11999', 3) + 1) % 3 })
+    await cluster.pass(15_000)
+    expect(messages).toEqual(STOPPED)
+  })
+
+  test('with a stored key in every partition, as 0.11.0 allowed, stops at its next record', async () => {
+    const { run, close, send, records, admin, pass, messages } = await virtualStage({
+      in: 3,
+      out: 1,
+    })
+    await send('in', ['x'], { key: 'tick', partition: 0 })
+    await run(counting())
+    await close()
+    const [{ key, value }] = await records('app-n-changelog')
+    await pass(
+      produce(
+        admin,
+        'app-n-changelog',
+        [1, 2].map((partition) => ({ key, value, partition })),
+      ),
+    )
+    await send('in', ['x'], { key: 'other' })
+    await run(counting())
+    await close()
+    expect(messages).toEqual([])
+    await send('in', ['x'], { key: 'tick', partition: 0 })
+    await run(counting())
+    expect(messages).toEqual(STOPPED)
+  })
+})
+
+describe.each([0, 5000])('dummy records as in the guide, %i ms apart,', (pauseMs) => {
+  test.each(['directly', 'after a repartition'])('close all windows %s', async (route) => {
+    const { send, run, cluster, messages, now } = await virtualStage({ in: 3 })
+    const closed: string[] = []
+    await run((builder) => {
+      const input = builder.stream('in', text)
+      const grouped =
+        route === 'directly' ? input.groupByKey() : input.groupBy((key) => `${key}!`, text)
+      grouped
+        .windowedBy(TimeWindows.ofSizeWithNoGrace(1000))
+        .count()
+        .suppress(Suppressed.untilWindowCloses())
+        .toStream()
+        .filter(({ key }) => !key.startsWith('tick-'))
+        .foreach(({ key }) => void closed.push(key))
+    })
+    for (const round of [1, 2]) {
+      const timestamp = now()
+      for (const key of KEYS) await send('in', ['x'], { key, timestamp })
+      await cluster.pass(2000)
+      for (let i = 0; i < 20 * 3; i++) {
+        await send('in', ['x'], { key: `tick-${i}` })
+        if (pauseMs > 0) await cluster.pass(pauseMs)
+      }
+      await cluster.pass(2000)
+      expect([closed.length, messages]).toEqual([round * KEYS.length, []])
+    }
+  })
+})
+
+test('a join with a table stops for a stream whose keys go round-robin', async () => {
+  const { joined, send, messages } = await setUp('murmur2', 'murmur2', [])
+  for (const partition of [0, 1, 2]) await send('in', ['x'], { key: '1', partition })
+  await joined('primary key')
+  expect(messages).toEqual([
+    expect.stringMatching(/'1' is in in-\d and in rows-\d.*producer of in/),
+  ])
+})
+
+describe('a table', () => {
+  const regroup = (table) => table.groupBy((_key, value) => [value, value], text).count()
+
+  test.each([
+    ['has a named store', (builder) => builder.table('rows', { ...text, as: 'rows' }), 1],
+    ['is regrouped', (builder) => regroup(rows(builder)), 1],
+    ['drops it first', (builder) => regroup(rows(builder).filter((key) => key !== 'k')), 0],
+    ['is only forwarded', (builder) => rows(builder).toStream().foreach(String), 0],
+  ])('with a row in every partition that %s', async (_, define, stops) => {
+    const { send, run, failures } = await virtualStage({ rows: 3 })
+    for (const partition of [0, 1, 2]) await send('rows', ['x'], { partition })
+    await run(define)
+    expect(failures).toMatchObject(Array(stops).fill({ code: 'NOT_COPARTITIONED' }))
+  })
+
+  test('continues if a row was deleted before it moved, far back in a backlog', async () => {
+    const { send, run, messages } = await virtualStage({ rows: 2 })
+    await send('rows', ['x'], { partition: 0 })
+    await send('rows', Array(3000).fill('x'), { key: 'other', partition: 0 })
+    await send('rows', [null], { partition: 0 })
+    await send('rows', ['y'], { partition: 1 })
+    await run((builder) => builder.table('rows', { ...text, as: 'rows' }))
+    expect(messages).toEqual([])
+  })
+})
+
+test('a self-join with one repartitioned side is rejected, and its remedy is complete', async () => {
+  const { admin, pass, now, run, snapshot, messages } = await virtualStage({ in: 3 })
+  const start = now() - 86_400_000
+  const transfers = Array.from({ length: 2000 }, (_, i) =>
+    [`a${i} b${i}`, `b${i} c${i}`].map((pair, step) => {
+      const [key, value] = pair.split(' ').map((one) => Buffer.from(one))
+      return { key, value, timestamp: start + i * 10_000 + step * 1000 }
+    }),
+  )
+  await pass(produce(admin, 'in', transfers.flat()))
+  let matches = 0
+  const selfJoin = (right) => (builder) => {
+    const all = builder.stream('in', text)
+    all
+      .selectKey((_key, receiver) => receiver, text.key)
+      .join(right(all), String, JoinWindows.ofTimeDifferenceAndGrace(60_000, 5000))
+      .foreach(() => matches++)
+  }
+  const before = await snapshot()
+  await run(selfJoin((all) => all))
+  expect(messages.splice(0)).toEqual([expect.stringMatching(/read in before.*repartition\(\)/)])
+  expect(await snapshot()).toEqual(before)
+  await run(selfJoin((all) => all.repartition()))
+  expect([matches, messages]).toEqual([transfers.length, []])
 })
 
 test.each(Object.keys(JOINS))('both remedies complete a join by %s', async (join) => {
