@@ -4,7 +4,7 @@
 import { maxOf, pushAll } from '../../../../base/arrays.ts'
 import type { Assignor } from '../../../client/index.ts'
 import type { Plan } from './plan.ts'
-import type { Job, TopologyConflicts } from './topology-conflicts.ts'
+import type { Job, TopologyConflicts } from '../checks/topology-conflicts.ts'
 
 export interface Member {
   readonly id: string

@@ -20,7 +20,7 @@ import type { Planner } from './planner.ts'
 import type { Replicas } from './replicas.ts'
 import type { StallMonitor } from './stall-monitor.ts'
 import type { Membership } from './state-directory.ts'
-import type { TopologyConflicts } from './topology-conflicts.ts'
+import type { TopologyConflicts } from '../checks/topology-conflicts.ts'
 
 export interface Group {
   readonly protocol: GroupProtocol

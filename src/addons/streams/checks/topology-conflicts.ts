@@ -7,10 +7,10 @@ import { errors } from '../../../../protocol/errors.ts'
 import { hasCode } from '../../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
-import { checksumOf } from './commit-metadata.ts'
-import { setMessage } from './failures.ts'
-import type { Names } from './plan.ts'
-import { listOf } from './waits.ts'
+import { checksumOf } from '../runtime/commit-metadata.ts'
+import { setMessage } from '../runtime/failures.ts'
+import type { Names } from '../runtime/plan.ts'
+import { listOf } from '../runtime/waits.ts'
 
 /** The job of a member, as it tells the group leader. */
 export interface Job {
