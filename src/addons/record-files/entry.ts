@@ -2,7 +2,6 @@
 import { shortened } from '../../../base/printable.ts'
 import type { Content, RecordDraft } from './content.ts'
 import { ImportFormatError, withLineNumber } from './fields.ts'
-import type { RecordTime } from './record-time.ts'
 
 /** A key or value. `json` is JSON text, which a schema can encode. */
 export type Part = Content | { readonly json: string }
@@ -14,8 +13,8 @@ export interface Entry {
   readonly value: Part
   readonly headers?: RecordDraft['headers']
   readonly partition?: number | null
-  /** The timestamp as it is written, unless the parser has read it. */
-  readonly timestamp?: string | RecordTime | undefined
+  /** The timestamp as it is written. */
+  readonly timestamp?: string | undefined
 }
 
 /**

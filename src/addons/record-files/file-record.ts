@@ -60,9 +60,9 @@ export function recordOfEntry(
   entry: Entry,
   timeIn: (written: string | undefined) => RecordTime = recordTimeIn,
 ): FileRecord | ImportFormatError {
-  const { line, timestamp: written } = entry
+  const { line } = entry
   return orError(line, () => {
-    const { timestamp, isRelative } = typeof written === 'object' ? written : timeIn(written)
+    const { timestamp, isRelative } = timeIn(entry.timestamp)
     return {
       line,
       isText: true,

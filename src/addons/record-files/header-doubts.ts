@@ -220,15 +220,14 @@ function laterHeadersIn(first: Row, rest: readonly Row[]): Row[] {
     (row) => !hasData(row) && columns.some((i) => isWord(row.cells[i])) && !isRepeated(row),
   )
   if (worded.length > 0) return worded
-  // A header has a title for each column, except perhaps the first or the last. An empty line
-  // that only this row has below it suggests a title.
+  // An empty line below a narrower row suggests a title, unless all rows have one.
+  const [next] = rest
+  const isApart = next !== undefined && next.line > first.line + 1 && !isDoubleSpaced(rest)
+  if (isApart && filledWidth(next.cells) > filledWidth(first.cells)) return [next]
+  // A header has a title for each column, except perhaps the first or the last.
   const typical = median(body.map(filledCount))
-  const isApart = (rest[0]?.line ?? 0) > first.line + 1 && !isDoubleSpaced(rest)
   const lacksLast =
-    !isApart &&
-    filledCount(first) > 1 &&
-    first.cells.length === typical &&
-    titlesOf(first).at(-1) === ''
+    filledCount(first) > 1 && first.cells.length === typical && titlesOf(first).at(-1) === ''
   const count = filledCount(first) + Number(lacksLast || first.cells[0]!.text.trim() === '')
   const fuller = count < typical ? rest.find((row) => filledCount(row) >= typical) : undefined
   return fuller !== undefined && (!hasData(fuller) || count <= typical / 2) ? [fuller] : []

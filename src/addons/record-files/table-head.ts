@@ -31,7 +31,7 @@ interface TableHead extends TableLayout {
   readonly sample: () => readonly Row[]
 }
 
-interface SeparatorCandidate extends TableSample {
+interface SeparatorCandidate extends TableSample, Pick<SampledRows, 'isBroken'> {
   readonly separator: string
   /** The share of the sampled rows that have as many cells as the first. */
   readonly agreement: number
@@ -63,7 +63,7 @@ export function detectTable(
   warn: Warn,
 ): TableHead | ImportFormatError | undefined {
   if (start.isWhole && start.beginning.trim() === '') return undefined
-  if (/^\s*(\{\s*"|\[\s*\{)/.test(start.beginning))
+  if (form.separator === undefined && /^\s*(\{\s*"|\[\s*\{)/.test(start.beginning))
     return new ImportFormatError('The file is JSON, not a table.', 1, { format: 'values' })
   try {
     return headOf({ ...start, quoting: form.quoting }, form, warn)
@@ -321,7 +321,8 @@ function candidateOf(
     first,
     skipped: rows.slice(0, at),
     rest: rows.slice(at + 1),
-    agreement: matching.length / (rows.length - at + Number(isBroken)),
+    agreement: matching.length / (rows.length - at),
+    isBroken,
   }
 }
 
@@ -340,6 +341,7 @@ function bestOf(
     fits(b) - fits(a) ||
     isRegular(b) - isRegular(a) ||
     a.first.line - b.first.line ||
+    Number(a.isBroken) - Number(b.isBroken) ||
     b.agreement - a.agreement
   const [best, second] = readings.sort(compare)
   if (second === undefined || compare(best!, second) !== 0) return best

@@ -47,34 +47,10 @@ function written(rows: string[][], separator: string, lineEnd: string): string {
 }
 
 const lineEnd = fc.constantFrom('\n', '\r\n', '\r')
-const cell = fc.constantFrom(
-  'Total',
-  'Account Total',
-  'Summe',
-  'Total Recall',
-  '# x',
-  '#',
-  'Note:',
-  'Source: us',
-  '---',
-  ...[
-    '(2 rows)',
-    '* a',
-    '',
-    '',
-    '',
-    '1',
-    '2',
-    '3',
-    '10',
-    '2024',
-    'Ann',
-    'é',
-    'a\nb',
-    '"',
-    ...TITLES,
-  ],
-)
+const LABELS = ['Total', 'Account Total', 'Summe', 'Total Recall']
+const REMARKS = ['# x', '#', 'Note:', 'Source: us', '---', '(2 rows)', '* a']
+const VALUES = ['', '', '', '1', '2', '3', '10', '2024', 'Ann', 'é', 'a\nb', '"']
+const cell = fc.constantFrom(...LABELS, ...REMARKS, ...VALUES, ...TITLES)
 const table = fc.integer({ min: 1, max: 4 }).chain((width) =>
   fc.array(fc.array(cell, { minLength: width, maxLength: width }), { minLength: 1, maxLength: 8 }),
 )

@@ -277,6 +277,18 @@ test.each([
   expect((await valuesByAdvice(content))[offer]).toMatch(/^\{"name":"Ann"/)
 })
 
+test.each([
+  'Report,May,\n\nname,n,city\nAnn,x,',
+  'Report,May,\n\nname,2021,2022\nAnn,1,2\nBob,3,4',
+])('does not take the title of %j for the header', async (content) => {
+  expect(await valuesByAdvice(content)).toContainEqual(expect.stringMatching(/^\{"name":"Ann"/))
+})
+
+test('reads a table that starts with JSON if its separator is declared', async () => {
+  const form = { separator: '\t', columns: ['a', 'b'] }
+  expect(await valuesOf('{"n":1}\tx', form)).toBe(JSON.stringify({ a: '{"n":1}', b: 'x' }))
+})
+
 test('numbers repeated titles, with a notice', async () => {
   const { records, notices } = await read('a,a,a_2,a\nw,x,y,z')
   expect(records[0].value).toBe('{"a":"w","a_3":"x","a_2":"y","a_4":"z"}')

@@ -68,6 +68,17 @@ test('reports skipped rows once, and the progress of a long check', async () => 
   ])
 })
 
+test('rejects a file with a row of totals, and reports that row from a pipe', async () => {
+  const content = 'outcome,n\nerrors,2\nsuccesses,8\ntotal,10\n'
+  const advice = /--extra-rows skip\nOr pass: --extra-rows load/
+  const fromFile = await runWithFile('produce t --format table', content)
+  expect(fromFile).toMatchObject({ code: 1, error: expect.stringMatching(advice) })
+  expect(await stored()).toBe('')
+  const fromPipe = await run(harness, 'produce t --format table', content)
+  expect(fromPipe).toMatchObject({ code: 1, error: expect.stringMatching(advice) })
+  expect(fromPipe.error).toContain('2 records sent')
+})
+
 test('says for a pipe that following the advice would repeat records', async () => {
   const { error } = await run(harness, 'produce t --format table --numbers n', 'a;n\nx;1\ny;1,5\n')
   expect(error).toMatch(/--decimal.*\n1 record sent.*would send them again/)
