@@ -6,11 +6,16 @@ import { isNativeJson } from '../../../base/native-json.ts'
 import { kindOf } from './arguments.ts'
 
 /**
- * An ExactDecimal is written with an exponent that starts with five zeros, which does not change
- * its value. Its digits cannot identify it, because other programs print doubles with as many.
+ * An ExactDecimal that its digits do not identify is written with an exponent that starts with five
+ * zeros, which does not change its value.
  */
 const DECIMAL_EXPONENT = /E(-?)00000(\d*)$/
-const MAY_HAVE_DECIMAL = /\dE-?00000/
+const MAY_HAVE_EXPONENT = /\dE-?00000/
+/** Every double can be printed with 17 significant digits, and other programs use that many. */
+const MORE_DIGITS_THAN_A_DOUBLE = /[1-9](?:\.?\d){16}[0.]*[1-9]/
+/** A quick test before that one. Without a quantifier, V8 can skip ahead in the text. */
+const EIGHTEEN_DIGITS = new RegExp('[\\d.]'.repeat(18))
+const INTEGER = /^-?\d+$/
 
 export function jsonTextOf(value: unknown): string {
   const text = isNativeJson(value)
@@ -22,11 +27,19 @@ export function jsonTextOf(value: unknown): string {
 }
 
 export function parseJsonText(text: string): unknown {
-  if (MAY_HAVE_DECIMAL.test(text)) return JSON.parse(text, reviveNumber) as unknown
+  const mayHaveDecimal =
+    MAY_HAVE_EXPONENT.test(text) ||
+    (EIGHTEEN_DIGITS.test(text) && MORE_DIGITS_THAN_A_DOUBLE.test(text))
+  if (mayHaveDecimal) return JSON.parse(text, reviveNumber) as unknown
   return parseExact(text, isChangedByNumber)
 }
 
+function isLongDecimal(number: string): boolean {
+  return !INTEGER.test(number) && MORE_DIGITS_THAN_A_DOUBLE.test(number)
+}
+
 function decimalText(text: string): string {
+  if (isLongDecimal(text)) return text
   const [digits, exponent = ''] = text.split(/[eE]\+?/)
   return exponent.startsWith('-')
     ? `${digits}E-00000${exponent.slice(1)}`
@@ -38,7 +51,7 @@ function reviveNumber(_name: string, value: unknown, context?: { source: string 
   const { source } = context!
   if (/^-?\d{16,}$/.test(source)) return isChangedByNumber(source) ? BigInt(source) : value
   const exponent = DECIMAL_EXPONENT.exec(source)
-  if (exponent === null) return value
+  if (exponent === null) return isLongDecimal(source) ? new ExactDecimal(source) : value
   const [, sign, digits] = exponent
   return new ExactDecimal(source.slice(0, exponent.index) + (digits && `e${sign}${digits}`))
 }

@@ -55,9 +55,9 @@ test('a circular value fails', () => {
 test('a precise decimal is written as a number with all its digits', () => {
   const amount = new ExactDecimal('-1.333333333333333333e-2')
   expect(write({ amount, text: String(amount) })).toBe(
-    '{"amount":-1.333333333333333333E-000002,"text":"-1.333333333333333333e-2"}',
+    '{"amount":-1.333333333333333333e-2,"text":"-1.333333333333333333e-2"}',
   )
-  expect(write([new ExactDecimal('0.333333333333333333')])).toBe('[0.333333333333333333E00000]')
+  expect(write([new ExactDecimal('0.33333333333333333')])).toBe('[0.33333333333333333E00000]')
   expect(read(write({ price: { toJSON: () => amount } }))).toEqual({ price: amount })
   expect(() => new ExactDecimal('1,"admin":true')).toThrow('expects a number in a string')
 })
@@ -80,14 +80,28 @@ test('a precise decimal that was stored is the same decimal again', async () => 
 
 test.each([
   ['C', '0.10000000000000001'],
-  ['C with an exponent', '1.00000000000000006E-01'],
-  ['C at one', '1.00000000000000022E+00'],
+  ['C with an exponent', '1.0000000000000001E-01'],
+  ['C with leading zeros', '0.000012345678901234568'],
   ['Java', '2.2345678901234567E10'],
   ['XML Schema', '1.2345678901234567E0'],
   ['Pascal', '1.23456789012345E-0001'],
   ['.NET', '1.2345678901234567E-005'],
-  ['PostgreSQL', '33.3333333333333333'],
+  ['a column with a fixed scale', '33.500000000000000000'],
 ])('a long decimal from %s is a number', (_, text) => {
   expect(read(text)).toBe(Number(text))
   expect(read(`[${text},1.5E00000]`)).toEqual([Number(text), new ExactDecimal('1.5')])
+})
+
+test('a decimal of more than 17 significant digits is written back with its digits', async () => {
+  const digits = fc.stringMatching(/^[1-9]\d{16,30}[1-9]0{0,3}$/)
+  const exponent = fc.constantFrom('', 'e7', 'E-12', 'E+03')
+  await fc.assert(
+    fc.property(digits, fc.nat(17), exponent, (all, point, suffix) => {
+      const number = `${all.slice(0, point) || '-0'}.${all.slice(point)}${suffix}`
+      const text = `{"eth":${number},"id":9007199254740993,"note":"${number}","rate":0.1}`
+      expect(read(number)).toEqual(new ExactDecimal(number))
+      expect(write(read(text))).toBe(text)
+    }),
+    { seed: 1, numRuns: 500 },
+  )
 })
