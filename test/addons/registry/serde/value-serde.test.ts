@@ -426,6 +426,17 @@ describe('values that are passed on', () => {
       expect(encode({ ...read })).toEqual(bytes)
     })
 
+    test('give way to another member of their oneof', async () => {
+      const writer = await serdeOf(
+        'PROTOBUF',
+        proto('oneof by { string card = 1; int32 cash = 2; }'),
+      )
+      const job = await serdeOf('PROTOBUF', proto('oneof by { string card = 1; }'))
+      const read = job.decode(writer.encode({ cash: 5 })) as object
+      expect(writer.decode(job.encode({ ...read, card: 'visa' }))).toEqual({ card: 'visa' })
+      expect(writer.decode(job.encode({ ...read }))).toEqual({ cash: 5 })
+    })
+
     test('give way to a new value, and stay out of other message types', async () => {
       const writer = await serdeOf('PROTOBUF', newer)
       const job = await serdeOf('PROTOBUF', newer, proto('string id = 1;'))

@@ -10,6 +10,7 @@ import type { EnumType, LinkedField, MessageType, TypeLookup } from './link.ts'
 import { mapEntryOf } from './link.ts'
 import { ANY, hasOwnForm, NULL_VALUE, plainForm } from './well-known-json.ts'
 import { acceptsWire, GROUP_END, integerRange, LENGTH, wireTypeOf } from './wire.ts'
+import type { UnknownFields } from './unknown-fields.ts'
 
 type Write = (datum: Datum, output: ByteWriter) => void
 
@@ -107,6 +108,9 @@ export class ProtobufEncoder {
       extensions === undefined
         ? plan.fields
         : [...plan.fields, ...extensions].sort((a, b) => a.field.number - b.field.number)
+    const unknown = unknownFields?.owner === plan.type.fullName ? unknownFields : undefined
+    // An unknown field may belong to a oneof that has a value, and the last member of a oneof wins.
+    if (unknown !== undefined && oneofs !== undefined) writeUnknown(unknown, fields, given, output)
     for (let i = 0; i < fields.length; i++) {
       const { name, position, write } = fields[i]!
       const datum = given[position]
@@ -115,15 +119,7 @@ export class ProtobufEncoder {
       write(datum, output)
       cursor.leave()
     }
-    if (unknownFields?.owner !== plan.type.fullName) return
-    // This schema may have a field that the reading one lacked. A value that is given for it wins.
-    for (const { number, bytes } of unknownFields.fields) {
-      const known = fields.find(({ field }) => field.number === number)
-      if (known !== undefined && given[known.position] !== undefined) continue
-      if (known !== undefined && !acceptsWire(known.field, bytes[0]! & 7))
-        cursor.fail(`has an unknown field ${number} that does not have the type of ${known.name}`)
-      output.put(bytes)
-    }
+    if (unknown !== undefined && oneofs === undefined) writeUnknown(unknown, fields, given, output)
   }
 
   #plan(type: MessageType): MessagePlan {
@@ -218,6 +214,24 @@ export class ProtobufEncoder {
     })
     if (bytes === undefined) throw error!
     return bytes
+  }
+}
+
+/** This schema may have a field that the reading one lacked. A value that is given for it wins. */
+function writeUnknown(
+  unknown: UnknownFields,
+  fields: readonly FieldPlan[],
+  given: readonly (Datum | undefined)[],
+  output: ByteWriter,
+): void {
+  for (const { number, bytes } of unknown.fields) {
+    const known = fields.find(({ field }) => field.number === number)
+    if (known !== undefined && given[known.position] !== undefined) continue
+    if (known !== undefined && !acceptsWire(known.field, bytes[0]! & 7))
+      output.cursor.fail(
+        `has an unknown field ${number} that does not have the type of ${known.name}`,
+      )
+    output.put(bytes)
   }
 }
 
