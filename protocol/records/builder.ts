@@ -117,6 +117,10 @@ export class BatchBuilder {
     this.#baseTimestamp = baseTimestamp
   }
 
+  get maxTimestamp(): number {
+    return this.#maxTimestamp
+  }
+
   get count(): number {
     return this.#count
   }

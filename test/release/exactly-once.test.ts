@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { run } from '../support/command-line.ts'
 import { clickIn, OPTIONS, topologyOf } from './exactly-once-application.ts'
 import { recordedPath, releasesWith } from './recorded.ts'
-import { exceptRetention, openStreamsData } from './resume-streams.ts'
+import { openStreamsData } from './resume-streams.ts'
 
 const COMMITS = '__consumer_offsets-0/00000000000000000000.log'
 /** Later releases commit with sequence 0. */
@@ -20,9 +20,7 @@ test.each(releasesWith('crashed-streams'))(
     await resume(topologyOf(streams), { applicationId: OPTIONS.applicationId })
     const counts = ['user0=1', 'user0=2', 'user0=3', 'user0=4', 'user1=1', 'user1=2', 'user1=3']
     expect(await read('counts', 0, counts.length)).toEqual(counts)
-    expect(exceptRetention(warnings).filter((line) => !/^(Waiting|Resolved)/.test(line))).toEqual(
-      [],
-    )
+    expect(warnings.filter((line) => !/^(Waiting|Resolved)/.test(line))).toEqual([])
   },
 )
 
@@ -31,7 +29,7 @@ describe.each(releasesWith('exactly-once'))('%s', (commit) => {
     const opened = await openStreamsData(commit, 'exactly-once')
     const { dataDir, broker, warnings, resume, produce, read } = opened
     const application = await resume(topologyOf(streams), OPTIONS)
-    expect(exceptRetention(warnings)).toEqual([])
+    expect(warnings).toEqual([])
     await produce('clicks', [clickIn(0), clickIn(1)])
     const counts = await read('counts', 0, 5)
     expect(counts).toEqual(['user0=1', 'user0=2', 'user0=3', 'user1=1', 'user1=2'])

@@ -9,6 +9,7 @@ import { scratchCopy } from './recorded.ts'
 /** The broker has the real clock, so the old records and offsets would expire. */
 const KEEP_EVERYTHING = {
   'log.initial.task.delay.ms': '86400000',
+  'log.retention.ms': '-1',
   'log.roll.hours': '2000000',
   'offsets.retention.minutes': '100000000',
 }
@@ -44,9 +45,4 @@ export async function openStreamsData(commit: string, name: string) {
     return lines.trim().split('\n').sort()
   }
   return { dataDir, broker, bootstrapServers, warnings, resume, produce, read }
-}
-
-/** The recorded records are old, so a warning about their retention is right. */
-export function exceptRetention(warnings: readonly string[]): string[] {
-  return warnings.filter((warning) => !/retention/i.test(warning))
 }

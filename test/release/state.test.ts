@@ -3,7 +3,7 @@
 import * as streams from 'samsa/streams'
 import { expect, test } from 'vitest'
 import { notesOf, releasesWith, scratchCopy } from './recorded.ts'
-import { exceptRetention, openStreamsData } from './resume-streams.ts'
+import { openStreamsData } from './resume-streams.ts'
 import { topologyOf } from './shop-application.ts'
 
 const WITHOUT_JOIN_SIDE = ['aa8a4389', '57bc89de', '3bb4d580', '6cc728f5']
@@ -27,7 +27,7 @@ test.each(releasesWith('state'))(
 
     await produce('payments', [{ key: 'paid', value: 'card', timestamp: String(start + 3) }])
     expect(await read('out', 6, 1)).toEqual(['"paid" "book/card"'])
-    expect(exceptRetention(warnings)).toEqual([])
+    expect(warnings).toEqual([])
     await produce('customers', [{ key: 'b', value: 'Bob' }])
     expect(await read('out', 7, 1)).toEqual(['"2" "b2/Bob"'])
   },

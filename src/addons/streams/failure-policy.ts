@@ -170,3 +170,9 @@ export function requirePolicies(options: {
     )
   }
 }
+
+export function deadLetterTopicsOf(...policies: readonly (ErrorPolicy | undefined)[]): string[] {
+  return policies.flatMap((policy) =>
+    typeof policy === 'object' && policy !== null ? policy.deadLetterTopic : [],
+  )
+}

@@ -119,7 +119,7 @@ export function optionWarnings(topology: Topology, options: KafkaStreamsOptions)
   for (const policy of new Set([options.failedRecords, options.unreadableRecords])) {
     if (typeof policy !== 'object' || policy === null) continue
     const topic = policy.deadLetterTopic
-    if (!topology.sources().some((source) => topology.reads(source, topic))) continue
+    if (!topology.sources().some((source) => topology.reads(source, topic, [topic]))) continue
     const loop = 'a record that keeps failing will be reprocessed forever'
     warnings.push(`the dead letter topic ${topic} is also a source topic: ${loop}`)
   }

@@ -11,6 +11,7 @@ import { isGeneratedName } from './describe.ts'
 import { StreamsError } from './errors.ts'
 import {
   deadLetter,
+  deadLetterTopicsOf,
   type ErrorPolicy,
   isFatal,
   processingError,
@@ -284,10 +285,11 @@ export class Task {
   queueOf(topic: string): RecordQueue | undefined {
     const known = this.#inputs.find(({ queue }) => queue.topic === topic)
     if (known !== undefined) return known.queue
-    const { topology, part } = this.#options
+    const { topology, part, unreadable, failed } = this.#options
+    const dead = deadLetterTopicsOf(unreadable, failed)
     const sources = topology
       .sources()
-      .filter((source) => part.nodes.includes(source) && topology.reads(source, topic))
+      .filter((source) => part.nodes.includes(source) && topology.reads(source, topic, dead))
     if (sources.length === 0) return undefined
     const queue = new RecordQueue(topic, sources, this.#reject.bind(this))
     this.#inputs.push({ queue, forwarders: null })

@@ -217,10 +217,32 @@ export class Topology {
     return this.sources().some(({ pattern }) => pattern !== undefined)
   }
 
-  /** Returns true if a source node reads the topic. Patterns never match repartition topics. */
-  reads({ topics, pattern }: SourceNode, topic: string): boolean {
+  /**
+   * Returns true if a source node reads the topic. A pattern leaves out the repartition topics, and
+   * the topics that its own records can reach, because they would be processed forever.
+   */
+  reads(source: SourceNode, topic: string, deadLetterTopics: readonly string[] = []): boolean {
+    if (source.topics.includes(topic)) return true
+    if (!this.#matches(source, topic)) return false
+    return !deadLetterTopics.includes(topic) && !this.#canReach(source, topic)
+  }
+
+  #matches({ topics, pattern }: SourceNode, topic: string): boolean {
     if (topics.includes(topic)) return true
     return pattern?.test(topic) === true && !this.repartitionTopics.has(topic)
+  }
+
+  /** Follows the records of a source through all topics that the topology writes and reads. */
+  #canReach(source: SourceNode, topic: string): boolean {
+    const reached = new Set([source.name])
+    for (const name of reached) {
+      for (const child of this.childrenOf(name)) reached.add(child)
+      const node = this.#nodes.get(name)
+      if (node?.kind !== 'sink' || typeof node.topic !== 'string') continue
+      if (node.topic === topic) return true
+      for (const next of this.sources()) if (this.#matches(next, node.topic)) reached.add(next.name)
+    }
+    return false
   }
 
   stores(): readonly StoreBuilder[] {

@@ -73,6 +73,7 @@ export function nodeOf(
     observer: env.observer,
     leniencies: env.leniencies?.(env),
     inquire: env.inquire,
+    clockAdvanceMs: env.clockAdvanceMs,
     partitions,
     storageLimit: env.storageLimit,
     wouldAppend: (batch) => wouldAppend(node, batch),

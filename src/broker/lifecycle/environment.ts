@@ -42,6 +42,7 @@ export interface BrokerEnvironment extends HostInterfaces {
   readonly leniencies: BrokerOptions['leniencies']
   readonly survivors: BrokerOptions['survivors']
   readonly ownsAllNodes: BrokerOptions['ownsAllNodes']
+  readonly clockAdvanceMs: BrokerOptions['clockAdvanceMs']
   readonly inquire: BrokerOptions['inquire']
   readonly onEvent: BrokerOptions['onEvent']
   readonly onRecordsLost: BrokerOptions['onRecordsLost']
@@ -96,6 +97,7 @@ export function createEnvironment(
     leniencies: options.leniencies,
     survivors: options.survivors,
     ownsAllNodes: options.ownsAllNodes,
+    clockAdvanceMs: options.clockAdvanceMs,
     inquire: options.inquire,
     onEvent: options.onEvent,
     onRecordsLost: options.onRecordsLost,

@@ -24,6 +24,8 @@ export interface FixtureHooks {
   }
   /** The fixture restarts a node only after it has stopped, so its old session need not expire. */
   readonly ownsAllNodes?: boolean
+  /** Returns the advance of the clock since the last reset, which streams applications follow. */
+  readonly clockAdvanceMs?: () => number
   /**
    * Called before the broker starts. `waiting` ends parked requests, so that they neither miss a
    * new fault nor keep the effect of a removed one.

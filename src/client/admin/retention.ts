@@ -1,12 +1,13 @@
 // Finds out how old a record's timestamp may be before the topic's retention can delete the record.
 import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
+import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../client.ts'
 import { describeConfigs, describeTopicConfigs } from './configs.ts'
 
 /**
  * Returns the retention.ms of an existing topic. Returns Infinity if the topic does not delete
- * records by the producer's timestamps, or if the client may not describe it. Rejects with
- * KafkaError, PeerError or ClientError.
+ * records by the producer's timestamps, or if the client may not describe it or its leader.
+ * Rejects with KafkaError, PeerError or ClientError.
  */
 export async function timestampRetentionMs(client: Client, topic: string): Promise<number> {
   const broker = String((await client.topic(topic)).partitions[0]!.leaderId)
@@ -14,6 +15,7 @@ export async function timestampRetentionMs(client: Client, topic: string): Promi
     ...(await describeTopicConfigs(client, [topic])),
     ...(await describeConfigs(client, RESOURCE_BROKER, [broker], { keys: ['samsa.record.age'] })),
   ]
+  if (described.some(({ errorCode }) => errorCode !== errors.NONE)) return Infinity
   const config = new Map(
     described.flatMap(({ configs }) => configs.map((one) => [one.name, one.value])),
   )

@@ -77,6 +77,23 @@ export class RecordBuffer {
     return this.#metadata?.partitions.length === count && this.#highestPartition < count
   }
 
+  /** Returns the highest timestamp for each partition of a topic with this metadata. */
+  maxTimestamps(metadata: TopicMetadata): Map<number, number> {
+    const highest = new Map<number, number>()
+    const note = (partition: number, timestamp: number) =>
+      highest.set(partition, Math.max(timestamp, highest.get(partition) ?? -Infinity))
+    if (this.fits(metadata)) {
+      for (const [partition, queue] of this.queues)
+        for (const batch of queue) note(partition, batch.builder.maxTimestamp)
+    } else {
+      // A copy, because partitioning records without a key changes it.
+      const partitioning = { ...this.#partitioning }
+      for (const { record } of this.records())
+        note(partitionFor(record, metadata, partitioning), record.timestamp ?? Infinity)
+    }
+    return highest
+  }
+
   /** Decodes the records. Those with the same key or explicit partition stay in order. */
   *records(): IterableIterator<QueuedRecord> {
     for (const queue of this.queues.values()) for (const batch of queue) yield* batch.records()

@@ -78,6 +78,11 @@ export class AdjustableClock implements Clock {
     this.#recordsAheadMs += ms
   }
 
+  /** Returns the advance since the last reset. */
+  recordsAheadMs(): number {
+    return this.#recordsAheadMs
+  }
+
   resetRecordTime(): void {
     this.#recordsAheadMs = 0
   }

@@ -127,6 +127,7 @@ export class TestEnvironment {
         observer,
         leniencies,
         ...options,
+        clockAdvanceMs: () => clock.recordsAheadMs(),
         interceptor: traffic,
         survivors: traffic.clients,
         onControls: (parts, waiting) => {

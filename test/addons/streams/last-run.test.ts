@@ -1,4 +1,5 @@
 // Tests the comparison at startup in the cases that random/changed-job.test.ts does not generate.
+import { hash } from 'node:crypto'
 import { cpSync } from 'node:fs'
 import path from 'node:path'
 import { startBroker } from 'samsa'
@@ -607,9 +608,28 @@ describe('an edit of two unnamed counts', () => {
   })
 })
 
+test.each([30, 100])('a changed window is found among %i stores', async (count) => {
+  const job = (lastMs) => (builder) => {
+    const grouped = input(builder).groupByKey()
+    for (let i = 1; i <= count; i++)
+      grouped.windowedBy(TimeWindows.ofSizeWithNoGrace(i === count ? lastMs : i * 1000)).count()
+  }
+  const { send, run, close, messages } = await virtualStage({ in: 1 })
+  for (const lastMs of [HOUR_MS, HOUR_MS, DAY_MS]) {
+    expect(messages).toEqual([])
+    await send('in', ['a'])
+    await run(job(lastMs))
+    await close()
+  }
+  expect(messages).toEqual(matching(/has changed from/))
+})
+
 test('metadata that is too large loses its layout first', () => {
   const kept = { times: [['n', 5] as const], stores: [1] }
-  const layout = { stores: [], repartitions: [{ name: 'x'.repeat(4096), outputs: 0 }] }
+  const layout = {
+    stores: [],
+    repartitions: [{ name: hash('shake256', '', { outputLength: 4096 }), outputs: 0 }],
+  }
   expect(formatMetadata({ ...kept, layout })).toBe('{"times":[["n",5]],"stores":[1]}')
 })
 
@@ -748,15 +768,15 @@ describe('reset()', () => {
 describe('results that are older than the retention of their topic', () => {
   const copying = (builder) => builder.stream('in', timed).to('out')
 
-  test('cause a warning, whose command keeps later ones', async () => {
+  test('stop the job with a command that keeps them', async () => {
     const stage = await virtualStage({ in: 1, out: 1 })
     for (let i = 0; i < 2; i++) {
       await stage.send('in', [stage.now() - 8 * DAY_MS])
       await stage.run(copying)
       await stage.close()
-      await samsa(stage, /results in out .*: (samsa .*)/.exec(stage.messages[0]!)![1]!)
+      await samsa(stage, /results to out-0.*: (samsa .*)/.exec(stage.messages[0]!)![1]!)
     }
-    expect([(await stage.values('out')).length, stage.messages.length]).toEqual([1, 1])
+    expect([(await stage.values('out')).length, stage.messages.length]).toEqual([2, 1])
   })
 
   test('are still written if DescribeConfigs gets no response', async () => {
@@ -776,7 +796,7 @@ describe('results that are older than the retention of their topic', () => {
     expect(await kafka.records('out')).toHaveLength(2)
   })
 
-  test('cause none if the broker measures age from arrival', async () => {
+  test('are written if the broker measures age from arrival', async () => {
     const stage = await virtualStage({ in: 1, out: 1 }, ['samsa.record.age=arrival'])
     await stage.send('in', [stage.now() - 8 * DAY_MS])
     await stage.run(copying)

@@ -34,7 +34,6 @@ export async function stage(topics: Record<string, number>, options = {}) {
       applicationId: 'app',
       bootstrapServers,
       failed,
-      // Many tests use small timestamps, which cause the warning about expired results.
       warn: () => undefined,
       ...more,
     })

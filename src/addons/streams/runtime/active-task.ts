@@ -25,6 +25,7 @@ import {
   parseMetadata,
 } from './commit-metadata.ts'
 import { CLOCK_SKEW_MS } from './drop-warnings.ts'
+import type { EventClock } from './event-clock.ts'
 import type { Outbox } from './outbox.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import type { Prepare } from './preparation.ts'
@@ -64,6 +65,7 @@ export interface ActiveTaskOptions {
   readonly task: Task
   readonly names: Names
   readonly client: Client
+  readonly eventClock: EventClock
   readonly codecs: Codecs
   readonly consumer: Consumer
   readonly prepare: Prepare
@@ -71,6 +73,8 @@ export interface ActiveTaskOptions {
   readonly replicas: ReadonlyMap<string, Replica>
   readonly watermarks: Watermarks
   readonly isExactlyOnce: boolean
+  /** Returns the lowest partition of an input that is not known to have a committed offset. */
+  readonly firstUncommitted: (topic: string) => number
   readonly describeInput: (topic: string) => { stores: readonly number[]; layout: Layout }
 }
 
@@ -163,11 +167,11 @@ export class ActiveTask {
    * times. Without transactions, a changelog can also be ahead of the last commit.
    */
   #observeWindows(): void {
-    const { client, isExactlyOnce, planned, task } = this.#options
+    const { eventClock, isExactlyOnce, planned, task } = this.#options
     if (planned.part.stores.every(({ windows }) => windows === undefined)) return
     for (const { name, windows } of planned.part.stores) {
       const newest = task.stores.get(name)!.expiry?.newest ?? -1
-      if (newest > client.clock.now()) task.deferred.add(newest)
+      if (newest > eventClock.now()) task.deferred.add(newest)
       else if (isExactlyOnce && windows !== undefined && !task.observedTimes.has(name))
         task.observedTime(name).ms = Math.max(0, newest)
     }
@@ -175,8 +179,8 @@ export class ActiveTask {
 
   /** Limits stream time to the clock, and to the watermark of the upstream tasks. */
   limitTime(): void {
-    const { client, watermarks } = this.#options
-    this.task.limitTime(Math.min(client.clock.now(), watermarks.of(this)))
+    const { eventClock, watermarks } = this.#options
+    this.task.limitTime(Math.min(eventClock.now(), watermarks.of(this)))
   }
 
   /** Lets the deferred timestamps up to `bound` count, as far as the limit allows. */
@@ -271,6 +275,7 @@ export class ActiveTask {
     const started = [...this.positions]
       .filter(([other, position]) => other !== topic && nextToProcess(position) > 0)
       .map(([other]) => checksumOf(other))
+    const description = this.#options.describeInput(topic)
     return formatMetadata({
       times,
       ahead: this.task.deferred.times,
@@ -278,7 +283,11 @@ export class ActiveTask {
       newest,
       expired,
       started,
-      ...this.#options.describeInput(topic),
+      // The changelog of a store behind a repartition topic does not show which partitions fed it.
+      partitions: description.layout.stores.some(({ isDirect }) => !isDirect)
+        ? this.#options.firstUncommitted(topic)
+        : undefined,
+      ...description,
     })
   }
 
@@ -366,12 +375,12 @@ export class ActiveTask {
 
   /** Called after each poll, because a poll may return the records of only some inputs. */
   updateEnds(): void {
-    const { client, consumer } = this.#options
+    const { client, consumer, eventClock } = this.#options
     const { partition } = this
     const now = client.clock.monotonic()
     for (const [topic, position] of this.positions) {
       position.end = consumer.readableEnd({ topic, partition })
-      position.queue.futureAfter = client.clock.now() + CLOCK_SKEW_MS
+      position.queue.futureAfter = eventClock.now() + CLOCK_SKEW_MS
       if (now - position.lastWriteTimeMs > MAX_WRITTEN_WAIT_MS)
         position.writtenEnd = position.markedWrittenEnd = 0
     }

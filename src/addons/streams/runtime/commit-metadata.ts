@@ -1,5 +1,6 @@
 // The metadata of the offsets that a task commits: its times, and a description of the topology,
 // which the next run compares with its own. Every release must be able to read it.
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { crc32c } from '../../../../protocol/records/crc32c.ts'
 import type { TimedInput } from '../processor.ts'
 import type { StoreKind } from '../state/state-store.ts'
@@ -17,6 +18,8 @@ export interface CommitMetadata {
   readonly expired?: readonly (readonly [string, number])[] | undefined
   /** The checksums of the names of the task's other inputs that have had records. */
   readonly started?: readonly number[] | undefined
+  /** The partitions of this input below this number have offsets. Missing up to 0.11.0. */
+  readonly partitions?: number | undefined
   /** The record that has set the task's stream time. */
   readonly newest?: TimedInput
   /** Earlier releases wrote this instead of `newest`, and only for a time in the future. */
@@ -24,8 +27,8 @@ export interface CommitMetadata {
   /** The checksums of the names of the topology's stores. */
   readonly stores?: readonly number[]
   /**
-   * Missing up to 0.6.0, and if it is too large, as for a topic that feeds more than about 25
-   * stores. Changed windows and store types are then not detected.
+   * Missing up to 0.6.0, and if it does not fit even when it is compressed. Changed windows and
+   * store types are then not detected.
    */
   readonly layout?: Layout | undefined
 }
@@ -60,23 +63,52 @@ export interface StoreLayout extends Named {
  * Brokers reject offset metadata larger than offset.metadata.max.bytes, which defaults to 4,096.
  */
 const MAX_METADATA_BYTES = 4096
+const MAX_UNPACKED_BYTES = 1024 * 1024
 
-/** Returns as much of the metadata as fits into MAX_METADATA_BYTES. */
+/**
+ * Returns as much of the metadata as fits into MAX_METADATA_BYTES. Members that do not fit as text
+ * are compressed into `packed`, which releases up to 0.11.0 ignore.
+ */
 export function formatMetadata(metadata: CommitMetadata): string {
-  const { times, shared, newest, stores, layout } = metadata
+  const { times, shared, newest, stores, partitions, layout } = metadata
   const ahead = metadata.ahead?.length ? metadata.ahead : undefined
   const expired = metadata.expired?.length ? metadata.expired : undefined
   const started = metadata.started?.length ? metadata.started : undefined
-  const short = { newest, expired, stores }
-  for (const more of [{ ...short, started, layout }, { ...short, layout }, short, {}]) {
-    const text = JSON.stringify({ times, ahead, shared, ...more })
+  const short = { times, ahead, shared, newest, expired, stores }
+  const least = { times: [], shared, newest }
+  const forms = [
+    () => ({ ...short, started, partitions, layout }),
+    () => ({ ...short, packed: pack({ started, partitions, layout }) }),
+    () => ({ ...least, packed: pack({ ...short, started, partitions, layout }) }),
+    () => short,
+    () => ({ ...least, packed: pack(short) }),
+    () => ({ times, ahead, shared }),
+  ]
+  for (const form of forms) {
+    const text = JSON.stringify(form())
     if (Buffer.byteLength(text) <= MAX_METADATA_BYTES) return text
   }
-  return JSON.stringify({ times: [], shared, newest })
+  return JSON.stringify(least)
+}
+
+function pack(members: object): string {
+  return deflateRawSync(JSON.stringify(members)).toString('base64')
+}
+
+function unpack(packed: string): Partial<CommitMetadata> {
+  const json = inflateRawSync(Buffer.from(packed, 'base64'), {
+    maxOutputLength: MAX_UNPACKED_BYTES,
+  })
+  return JSON.parse(json.toString()) as Partial<CommitMetadata>
 }
 
 export function withoutLayout(text: string): string {
-  return formatMetadata({ ...parseMetadata(text), layout: undefined, started: undefined })
+  return formatMetadata({
+    ...parseMetadata(text),
+    layout: undefined,
+    started: undefined,
+    partitions: undefined,
+  })
 }
 
 /** Returns true if the metadata of a commit has these stores and this layout, and no finding. */
@@ -90,7 +122,9 @@ export function describesLayout(
 
 /** Ignores other metadata, which tools and other releases may have committed. */
 export function parseMetadata(text: string | undefined): CommitMetadata {
-  return text?.startsWith('{"times":') ? (JSON.parse(text) as CommitMetadata) : { times: [] }
+  if (!text?.startsWith('{"times":')) return { times: [] }
+  const { packed, ...plain } = JSON.parse(text) as CommitMetadata & { packed?: string }
+  return packed === undefined ? plain : { ...plain, ...unpack(packed) }
 }
 
 export function checksumOf(name: string): number {

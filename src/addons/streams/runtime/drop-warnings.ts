@@ -17,6 +17,7 @@ import type { RecordMetadata } from '../record.ts'
 import type { RecordCounts } from '../record-counts.ts'
 import type { RawRecord } from '../record-queue.ts'
 import type { DropListener } from '../task.ts'
+import type { EventClock } from './event-clock.ts'
 import type { Names } from './plan.ts'
 
 /** The longest time for which a backlog delays a warning. */
@@ -43,6 +44,7 @@ interface LateRecords {
 
 export interface DropWarningsOptions {
   readonly clock: Clock
+  readonly eventClock: EventClock
   readonly warnings: Warnings
   readonly names: Names
   readonly counts: RecordCounts
@@ -83,8 +85,8 @@ export class DropWarnings implements DropListener {
   }
 
   deferred(timestamp: number, input: () => RawRecord): void {
-    const { clock, names, warnings } = this.#options
-    const aheadMs = timestamp - clock.now()
+    const { eventClock, names, warnings } = this.#options
+    const aheadMs = timestamp - eventClock.now()
     if (aheadMs <= CLOCK_SKEW_MS) return
     const record = input()
     const cause = `future ${record.topic}`

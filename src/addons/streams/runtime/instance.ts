@@ -7,6 +7,7 @@ import type { KafkaStreamsOptions } from '../options.ts'
 import type { RecordCounts } from '../record-counts.ts'
 import type { Topology } from '../topology.ts'
 import type { DropWarnings } from './drop-warnings.ts'
+import type { EventClock } from './event-clock.ts'
 import type { Names } from './plan.ts'
 import type { Prepare } from './preparation.ts'
 import type { StallMonitor } from './stall-monitor.ts'
@@ -16,6 +17,7 @@ export interface Instance {
   readonly options: KafkaStreamsOptions
   readonly names: Names
   readonly clock: Clock
+  readonly eventClock: EventClock
   readonly codecs: Codecs
   /** Aborted when the instance starts to close. */
   readonly signal: AbortSignal

@@ -10,7 +10,6 @@ import type { ChangelogWriter } from '../state/state-store.ts'
 import type { OutgoingRecord } from '../task.ts'
 import { tooOldError } from './changelog-cleanup.ts'
 import { Origins, type OutputSource } from './origins.ts'
-import type { OutputRetention } from './output-retention.ts'
 import type { Names } from './plan.ts'
 import type { TopicWatch } from './topic-watch.ts'
 
@@ -27,8 +26,6 @@ export interface OutboxOptions {
   readonly changing: (store: string) => void
   /** Returns the lowest timestamp that a changelog's retention keeps. Default: no limit. */
   readonly oldestKept?: (topic: string) => number
-  /** Gets the timestamp of the first result of each topic in a batch. */
-  readonly outputRetention?: OutputRetention
 }
 
 interface Target {
@@ -104,14 +101,13 @@ export class Outbox {
     )
   }
 
-  #sinkFor({ topic, timestamp }: OutgoingRecord): Target {
+  #sinkFor({ topic }: OutgoingRecord): Target {
     const { lastTarget, lastTopic } = this.#shared
     if (lastTarget !== null && topic === lastTopic) return lastTarget
     let target = this.#shared.targets.get(topic)
     if (target === undefined) {
       target = this.targetFor(this.options.names.topic(topic))
       this.#shared.targets.set(topic, target)
-      this.options.outputRetention?.note(target.buffer.topic, timestamp)
     }
     this.#shared.lastTopic = topic
     return (this.#shared.lastTarget = target)

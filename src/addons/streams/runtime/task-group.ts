@@ -54,6 +54,8 @@ export interface TaskGroupOptions {
   readonly groupCount: () => number
   /** Resolves when an output topic exists. */
   readonly awaitTopic: (topic: string) => Promise<void>
+  /** Rejects if a buffer of results must not be written. */
+  readonly checkResults: (results: RecordBuffer) => Promise<void>
   /** Called with each buffer of results, as soon as it is written and committed. */
   readonly wrote: (results: RecordBuffer) => void
   /** Called after a failed delivery, with the tasks whose state is now ahead of their output. */
@@ -302,6 +304,7 @@ export class TaskGroup {
     monitor.begin(writeWait(key, buffers, tasks[0]!.active.topics))
     try {
       for (const { topic } of buffers) await awaitTopic(topic)
+      for (const buffer of results) await this.#options.checkResults(buffer)
       await writer.deliver({ results, changes, deadLetters, offsets, wrote })
     } catch (error) {
       this.#isBehind = true

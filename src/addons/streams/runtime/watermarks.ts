@@ -20,6 +20,7 @@ import type { Topology } from '../topology.ts'
 import type { ActiveTask } from './active-task.ts'
 import { parseMetadata } from './commit-metadata.ts'
 import type { Dependencies } from './dependencies.ts'
+import type { EventClock } from './event-clock.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import type { Planner } from './planner.ts'
 import { upstreamWait, type Wait } from './waits.ts'
@@ -30,6 +31,7 @@ export interface WatermarkOptions {
   readonly names: Names
   readonly client: Client
   readonly clock: Clock
+  readonly eventClock: EventClock
 }
 
 /** The state of a task's inputs at one moment. */
@@ -129,7 +131,7 @@ export class Watermarks {
 
   /** Returns the highest timestamp of each task that waits only for its watermark. */
   #waitingOf(tasks: readonly ActiveTask[]): Map<ActiveTask, number> {
-    const now = this.#options.clock.now()
+    const now = this.#options.eventClock.now()
     return new Map(
       tasks.flatMap((task) => {
         const highest = task.task.deferred.highestUpTo(now) ?? -1
@@ -160,7 +162,7 @@ export class Watermarks {
 
   /** Returns the time up to which the tasks of a sub-topology have written their results. */
   async #outflowOf(part: number, inflow: number, behind: PlannedTask[]): Promise<number> {
-    const { client, clock, names, planner } = this.#options
+    const { client, eventClock, names, planner } = this.#options
     const tasks = [...planner.plan().tasks.values()].filter((task) => task.part.id === part)
     const ends = await this.#endsOf(part, tasks)
     const commits = await committedOffsetsAndMetadata(client, names.applicationId)
@@ -172,7 +174,7 @@ export class Watermarks {
       // `inflow` counts, because it can stand for earlier ones that were merged into it.
       const isHolding = metadata
         .flatMap(({ ahead = [] }) => ahead)
-        .some((ms) => ms > streamTime && ms <= clock.now())
+        .some((ms) => ms > streamTime && ms <= eventClock.now())
       const progress = getOrCreate(this.#committed, task.id, () => new Progress())
       progress.add({ ends: ends[i]!, inflow })
       progress.check(

@@ -89,6 +89,7 @@ export function createRuntime(instance: Instance, prepared: Prepared): Runtime {
     watch,
     schemas,
     monitor,
+    eventClock: instance.eventClock,
     warnings: instance.warnings,
     drops: instance.dropWarnings,
     counts: instance.counts,

@@ -28,6 +28,7 @@ import { ActiveTask } from './active-task.ts'
 import { checksumOf, type Layout } from './commit-metadata.ts'
 import { type Dependencies, dependenciesOf } from './dependencies.ts'
 import type { DropWarnings } from './drop-warnings.ts'
+import type { EventClock } from './event-clock.ts'
 import { needsAssignment } from './failures.ts'
 import { layoutOf } from './last-run/layout.ts'
 import { Outbox } from './outbox.ts'
@@ -55,6 +56,7 @@ export interface WorkerOptions {
   readonly consumer: Consumer
   readonly codecs: Codecs
   readonly clock: Clock
+  readonly eventClock: EventClock
   readonly globalStores: ReadonlyMap<string, StateStore>
   readonly unreadable: ErrorPolicy
   readonly failed: ErrorPolicy
@@ -277,7 +279,6 @@ export class Worker {
     this.#round++
     for (const group of groups) group.endRound(this.#round)
     if (!this.tasks().some((task) => task.hasInput())) this.#options.drops.caughtUp()
-    await this.#outputRetention.check()
     await this.#purge()
   }
 
@@ -308,6 +309,7 @@ export class Worker {
       const check = persist(() => schemas.check(topic, topicId))
       await monitor.during(requestWait('to check the schemas', [topic]), check)
     }
+    await this.#updateEventClock(polled)
     for (const fetched of polled) {
       const task = this.#taskOf(fetched)
       await task?.active.prepare(fetched)
@@ -315,6 +317,15 @@ export class Worker {
     }
     for (const { active } of this.#tasks.values()) active.updateEnds()
     return true
+  }
+
+  async #updateEventClock(polled: readonly PolledPartition[]): Promise<void> {
+    const { client, eventClock, monitor } = this.#options
+    const hasTimeAfter = (now: number) =>
+      this.tasks().some(({ task }) => task.deferred.times.some((ms) => ms > now)) ||
+      polled.some(({ records }) => records.some(({ timestamp }) => timestamp > now))
+    if (!eventClock.mayBeStale(hasTimeAfter)) return
+    await monitor.during(requestWait("to read the broker's clock", []), eventClock.update(client))
   }
 
   /**
@@ -394,7 +405,6 @@ export class Worker {
       createBuffer: (topic) => writer.createBuffer(topic),
       changing: (store) => replicas.get(store)?.change(),
       oldestKept: (topic) => client.clock.now() - planner.retentionMs(topic),
-      outputRetention: this.#outputRetention,
     })
     let active: ActiveTask
     try {
@@ -416,7 +426,8 @@ export class Worker {
         layout: getOrCreate(this.#layouts, topic, () => layoutOf(this.#options, topic)),
       })
       const parts = { planned, task, replicas, describeInput, watermarks: this.#watermarks }
-      active = new ActiveTask({ ...this.#options, ...parts })
+      const firstUncommitted = (topic: string) => this.#firstUncommitted(topic)
+      active = new ActiveTask({ ...this.#options, ...parts, firstUncommitted })
       await active.open()
     } catch (error) {
       outbox.close()
@@ -427,6 +438,16 @@ export class Worker {
     this.#groups.set(groupKey, group)
     group.add(opened)
     return opened
+  }
+
+  #firstUncommitted(topic: string): number {
+    const tasks = this.tasks().filter(
+      ({ positions }) => (positions.get(topic)?.committed ?? -1) >= 0,
+    )
+    const committed = new Set(tasks.map(({ partition }) => partition))
+    let partition = 0
+    while (committed.has(partition)) partition++
+    return partition
   }
 
   #newGroup(planned: PlannedTask): TaskGroup {
@@ -444,6 +465,7 @@ export class Worker {
       checkKeys: () => this.#splitKeys.check(),
       groupCount: () => this.#groups.size,
       awaitTopic: (topic) => this.#awaitTarget(topic),
+      checkResults: (results) => this.#outputRetention.check(results),
       wrote: (results) => this.#notifyReaders(results),
       failed: (lost) => {
         this.#knownOutputTopics.clear()

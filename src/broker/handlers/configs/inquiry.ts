@@ -1,7 +1,7 @@
-// Responds to the DescribeConfigs requests that carry an inquiry (src/telemetry/inquiry.ts), or
-// that ask whether a reset of a group's offsets would evict its members.
+// Responds to the DescribeConfigs requests that carry an inquiry (src/telemetry/inquiry.ts), that
+// ask whether a reset of a group's offsets would evict its members, or that ask for a test's time.
 import type { DescribeConfigs } from '../../../../protocol/api/32-describe-configs.ts'
-import { EVICTION_PREVIEW, RESOURCE_BROKER } from '../../../../protocol/codes.ts'
+import { CLOCK_ADVANCE, EVICTION_PREVIEW, RESOURCE_BROKER } from '../../../../protocol/codes.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../../protocol/schema/message.ts'
 import { INQUIRY_PREFIX } from '../../../telemetry/inquiry.ts'
@@ -26,7 +26,8 @@ export function serveInquiry(
   const groupId = resourceName.slice(EVICTION_PREVIEW.length)
   const isPreview =
     resourceName.startsWith(EVICTION_PREVIEW) && authorize(context, 'DESCRIBE', 'GROUP', groupId)
-  if (resourceType !== RESOURCE_BROKER || !(inquire || isPreview)) return undefined
+  const advanceMs = resourceName === CLOCK_ADVANCE ? node.clockAdvanceMs : undefined
+  if (resourceType !== RESOURCE_BROKER || !(inquire || isPreview || advanceMs)) return undefined
   const later = context.defer()
   const respond = (errorCode: number, text: string): void => {
     const configs = Array.from(text.matchAll(CHUNK_PATTERN), ([value], i) => {
@@ -35,6 +36,10 @@ export function serveInquiry(
     })
     const result = { errorCode, errorMessage: null, resourceType, resourceName, configs }
     later.respond({ throttleTimeMs: 0, results: [result] })
+  }
+  if (advanceMs !== undefined) {
+    respond(errors.NONE, String(advanceMs()))
+    return later
   }
   if (inquire === undefined) {
     const call = { caller: callerOf(context), request: { groupId } }

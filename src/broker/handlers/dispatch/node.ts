@@ -204,6 +204,8 @@ export interface Node {
   readonly telemetry?: Telemetry | undefined
   /** Provides the reports for `samsa findings` and `samsa flow`. */
   readonly inquire?: Inquire | undefined
+  /** Set only by a fixture. */
+  readonly clockAdvanceMs?: (() => number) | undefined
   /** Undefined if findings are off. */
   readonly observer?: RequestObserver | undefined
   readonly leniencies?: LeniencyObserver | undefined

@@ -3,17 +3,18 @@
 // topic deletes its offsets too.
 //
 // A task commits each input that feeds a store before it writes state. Up to 0.10.0, an idle input
-// had no offsets, so state counts as evidence only if nothing else can have written it. Offsets
-// that were deleted for only some partitions of a topic are not detected.
+// had no offsets, so state counts as evidence only if nothing else can have written it. A partition
+// without records cannot repeat any, so it needs no offset, unless its topic was recreated.
 import { errors } from '../../../../../protocol/errors.ts'
 import { fetchStableOffsets } from '../../../../client/admin/group-offsets.ts'
-import { hasCode, LATEST, topicOffsets } from '../../../../client/index.ts'
+import { type Client, hasCode, LATEST, topicOffsets } from '../../../../client/index.ts'
 import { checksumOf, parseMetadata } from '../commit-metadata.ts'
 import { findRecord } from '../evidence.ts'
 import { listOf } from '../waits.ts'
 import { findGroup } from '../../../../client/admin/groups.ts'
 import { Coordinator } from '../../../../client/connection/coordinator.ts'
 import { type Change, commitsOf, type Comparison } from './comparison.ts'
+import { hadOffset, storesOfRecreated, storesOnlyOf } from './missing-offsets.ts'
 
 interface MovedOffsets {
   readonly cause: string
@@ -25,7 +26,7 @@ export async function compareOffsets(comparison: Comparison): Promise<Change[]> 
   const changes: Change[] = []
   for (const topic of comparison.layouts.keys()) {
     const moved = comparison.committed.has(topic)
-      ? await findReset(comparison, topic)
+      ? ((await findReset(comparison, topic)) ?? (await findMissingPartition(comparison, topic)))
       : await findMissingOffsets(comparison, topic)
     if (moved === null) continue
     const name = await nameOf(comparison, topic, moved.stores)
@@ -123,7 +124,12 @@ async function findMissingOffsets(
       hasStarted ||
       !(isFedByOtherInput(comparison, topic, store) || mayBePunctuated(comparison, topic, store)),
   )
-  const stores = await storesThatCountAgain(comparison, topic, suspects)
+  let stores = await storesThatCountAgain(comparison, topic, suspects)
+  if (stores.length > 0 && !(await hasRecord(client, topic))) {
+    const used = await usedInputsWithoutOffsets(comparison)
+    stores =
+      hasStarted && !used.includes(topic) ? stores : storesOfRecreated(comparison, stores, used)
+  }
   if (stores.length > 0) return { cause, stores }
 
   // Without any offsets, the sources are read again, and write their records to this topic again.
@@ -132,6 +138,40 @@ async function findMissingOffsets(
   // A group that still exists was not deleted: the job has crashed before its first commit.
   if ((await findGroup(client, names.applicationId))?.groupState) return null
   return (await findRecord(client, topic)) ? { cause, stores: counting } : null
+}
+
+async function usedInputsWithoutOffsets(comparison: Comparison): Promise<string[]> {
+  const { client, planner, committed, layouts } = comparison
+  const inputs = [...layouts.keys()].filter((one) => !committed.has(one) && !planner.isNew(one))
+  const found = await Promise.all(inputs.map((input) => client.topic(input)))
+  const ends = await topicOffsets(client, found, LATEST)
+  return inputs.filter((input) => [...(ends.get(input)?.values() ?? [])].some((end) => end > 0))
+}
+
+async function findMissingPartition(
+  comparison: Comparison,
+  topic: string,
+): Promise<MovedOffsets | null> {
+  const { client, names, committed, layouts } = comparison
+  const fed = layouts.get(topic)!.stores.map(({ name }) => name)
+  if (fed.length === 0) return null
+  for (const { partitionIndex: partition } of (await client.topic(topic)).partitions) {
+    if (committed.get(topic)!.has(partition)) continue
+    const stores = hadOffset(comparison, topic, partition)
+      ? await storesThatCountAgain(comparison, topic, fed)
+      : await storesThatCountAgain(comparison, topic, storesOnlyOf(comparison, topic), partition)
+    if (stores.length === 0 || !(await hasRecord(client, topic, partition))) continue
+    const cause = `Group ${names.applicationId} has no offset for ${topic}-${partition} (it was deleted or has expired)`
+    return { cause, stores }
+  }
+  return null
+}
+
+/** Looks at all partitions by default. A partition that does not exist has no record. */
+async function hasRecord(client: Client, topic: string, partition?: number): Promise<boolean> {
+  if (partition === undefined) return (await findRecord(client, topic)) !== undefined
+  if (partition >= (await client.topic(topic)).partitions.length) return false
+  return (await findRecord(client, topic, undefined, new Map([[partition, 0]]))) !== undefined
 }
 
 async function isRunning({ client, names }: Comparison): Promise<boolean> {
@@ -144,13 +184,14 @@ async function storesThatCountAgain(
   comparison: Comparison,
   topic: string,
   stores: readonly string[],
+  partition?: number,
 ): Promise<string[]> {
   const { client, names, planner } = comparison
   const kept: string[] = []
   for (const store of stores) {
     const changelog = names.changelog(store)
     if (!countsAgain(comparison, topic, store) || planner.isNew(changelog)) continue
-    if (await findRecord(client, changelog)) kept.push(store)
+    if (await hasRecord(client, changelog, partition)) kept.push(store)
   }
   return kept
 }
