@@ -37,7 +37,7 @@ await producer.send({ topic: 'clicks', messages })
 const options = { applicationId: 'counter', bootstrapServers }
 const application = new streams.KafkaStreams(topologyOf(streams), options)
 await application.start()
-while ((await admin.fetchTopicOffsets('counts'))[0].high !== '2') await setTimeout(100)
+while (Number((await admin.fetchTopicOffsets('counts'))[0].high) < 2) await setTimeout(100)
 await Promise.all([application.close(), admin.disconnect(), producer.disconnect()])
 await broker.stop()
 for (const name of ['.gitignore', '.samsa-reserve']) {
