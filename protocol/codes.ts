@@ -10,7 +10,7 @@ export const RESOURCE_GROUP = 32
 /** Samsa's own name of a broker resource. The ID of a group follows it (`serveInquiry`). */
 export const EVICTION_PREVIEW = 'samsa-eviction-preview:'
 
-/** Samsa's own name of a broker resource, with which a fixture reports how far it has moved time. */
+/** Samsa's own name of a broker resource, for the advance of a fixture's clock. */
 export const CLOCK_ADVANCE = 'samsa-clock-advance'
 
 /** The topic of the KRaft metadata log. Its only partition is 0. */

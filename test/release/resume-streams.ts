@@ -38,11 +38,11 @@ export async function openStreamsData(commit: string, name: string) {
     await producer.send({ topic, messages })
     await producer.disconnect()
   }
-  /** Waits for `count` records, and returns them in sorted order. */
-  async function read(topic: string, offset: number, count: number, format = '%s') {
-    const words = `consume ${topic} --offset ${offset} -n ${count} --follow --committed -b ${bootstrapServers}`
+  /** Waits for `count` records after the first `skipped`, and returns them in sorted order. */
+  async function read(topic: string, skipped: number, count: number, format = '%s') {
+    const words = `consume ${topic} --offset 0 -n ${skipped + count} --follow --committed -b ${bootstrapServers}`
     const lines = await run([...words.split(' '), '--format', `${format}\n`])
-    return lines.trim().split('\n').sort()
+    return lines.trim().split('\n').slice(skipped).sort()
   }
   return { dataDir, broker, bootstrapServers, warnings, resume, produce, read }
 }

@@ -621,7 +621,7 @@ test.each([30, 100])('a changed window is found among %i stores', async (count) 
     await run(job(lastMs))
     await close()
   }
-  expect(messages).toEqual(matching(/has changed from/))
+  expect(messages.at(-1)).toMatch(/has changed from/)
 })
 
 test('metadata that is too large loses its layout first', () => {
