@@ -7,9 +7,10 @@ import { describeConfigs } from '../../../client/admin/configs.ts'
 import type { Client } from '../../../client/index.ts'
 
 export class EventClock {
+  /** False once a broker has responded that is not a test's fixture. */
+  mayBeFixture = true
   readonly #clock: Clock
   #advanceMs = 0
-  #mayBeFixture = true
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -20,11 +21,11 @@ export class EventClock {
   }
 
   /**
-   * Returns true if `update` is due. Only a future timestamp starts the requests, and any broker but
-   * a fixture ends them with its first response. An advance is watched, because a reset removes it.
+   * Returns true if `update` is due. Only a future timestamp starts the requests. They continue
+   * while there is an advance, because a reset removes it.
    */
   mayBeStale(hasTimeAfter: (now: number) => boolean): boolean {
-    return this.#mayBeFixture && (this.#advanceMs > 0 || hasTimeAfter(this.now()))
+    return this.mayBeFixture && (this.#advanceMs > 0 || hasTimeAfter(this.now()))
   }
 
   /** Asks the broker for the advance. If the request fails, the known one stays. */
@@ -32,7 +33,7 @@ export class EventClock {
     const [result] = await describeConfigs(client, RESOURCE_BROKER, [CLOCK_ADVANCE]).catch(() => [])
     if (result === undefined) return
     const advanceMs = Number(result.configs.find(({ name }) => name === '0')?.value ?? NaN)
-    this.#mayBeFixture = result.errorCode === errors.NONE && advanceMs >= 0
-    this.#advanceMs = this.#mayBeFixture ? advanceMs : 0
+    this.mayBeFixture = result.errorCode === errors.NONE && advanceMs >= 0
+    this.#advanceMs = this.mayBeFixture ? advanceMs : 0
   }
 }

@@ -87,6 +87,8 @@ const COMMIT_MS = 100
 /** Replaces COMMIT_MS if the record cache is on, because each commit empties the cache. */
 const CACHED_COMMIT_MS = 1000
 const PURGE_MS = 30_000
+/** How often an idle instance with future timestamps looks for an advance of a fixture's clock. */
+const CLOCK_CHECK_MS = 100
 
 export class Worker {
   readonly #options: WorkerOptions
@@ -359,7 +361,11 @@ export class Worker {
   /** Returns the wall-clock time at which `work` must be called even if no records arrive. */
   nextWork(): number {
     const times = this.#readyGroups().map((group) => group.nextWork())
-    return times.length === 0 ? Infinity : minOf(times, this.#splitKeys.nextWork())
+    if (times.length === 0) return Infinity
+    const { clock, eventClock } = this.#options
+    const hasDeferred = this.tasks().some(({ task }) => task.deferred.times.length > 0)
+    if (hasDeferred && eventClock.mayBeFixture) times.push(clock.now() + CLOCK_CHECK_MS)
+    return minOf(times, this.#splitKeys.nextWork())
   }
 
   /** Closes all tasks. Deliveries in progress reject. */
