@@ -13,8 +13,8 @@ import { deleteGroup, findGroup } from '../../../client/admin/groups.ts'
 import { removeTopics } from '../../../client/admin/topics.ts'
 import { parseMetadata } from './commit-metadata.ts'
 import { findRecord } from './evidence.ts'
-import { layoutOf } from './last-run/layout.ts'
-import { countsAgain } from './last-run/offsets.ts'
+import { layoutOf } from '../checks/last-run/layout.ts'
+import { countsAgain } from '../checks/last-run/offsets.ts'
 import type { Names } from './plan.ts'
 
 /**

@@ -1,5 +1,5 @@
 // Judges the partitions of an input that have no committed offset, from what the commits record.
-import { checksumOf, parseMetadata } from '../commit-metadata.ts'
+import { checksumOf, parseMetadata } from '../../runtime/commit-metadata.ts'
 import type { Comparison } from './comparison.ts'
 
 type Facts = Pick<Comparison, 'committed' | 'layouts'>

@@ -1,9 +1,9 @@
 // The two sides of the comparison: what the last run committed, and what the topology needs now.
 import type { Client, OffsetAndMetadata } from '../../../../client/index.ts'
 import type { Topology } from '../../topology.ts'
-import { type CommitMetadata, type Layout, parseMetadata } from '../commit-metadata.ts'
-import type { Names } from '../plan.ts'
-import type { Planner } from '../planner.ts'
+import { type CommitMetadata, type Layout, parseMetadata } from '../../runtime/commit-metadata.ts'
+import type { Names } from '../../runtime/plan.ts'
+import type { Planner } from '../../runtime/planner.ts'
 
 export interface Comparison {
   readonly client: Client

@@ -5,9 +5,9 @@
 import { maxOf } from '../../../../../base/arrays.ts'
 import { EARLIEST, listOffsets } from '../../../../client/index.ts'
 import { canPassStoreName, isGeneratedName } from '../../describe.ts'
-import { checksumOf, type StoreLayout } from '../commit-metadata.ts'
-import { describeMovedKey, findRecord, hasEntries } from '../evidence.ts'
-import { listOf } from '../waits.ts'
+import { checksumOf, type StoreLayout } from '../../runtime/commit-metadata.ts'
+import { describeMovedKey, findRecord, hasEntries } from '../../runtime/evidence.ts'
+import { listOf } from '../../runtime/waits.ts'
 import { type Change, type Commit, commitsOf, type Comparison } from './comparison.ts'
 import { previousName } from './layout.ts'
 

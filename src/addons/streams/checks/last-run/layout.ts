@@ -3,8 +3,13 @@
 import { numberFormatOf } from '../../serdes.ts'
 import { storeKind } from '../../state/state-store.ts'
 import type { Operator, Topology } from '../../topology.ts'
-import { checksumOf, type Layout, type Named, type StoreLayout } from '../commit-metadata.ts'
-import type { Names } from '../plan.ts'
+import {
+  checksumOf,
+  type Layout,
+  type Named,
+  type StoreLayout,
+} from '../../runtime/commit-metadata.ts'
+import type { Names } from '../../runtime/plan.ts'
 
 const JOIN_SIDES = new Map<Operator | undefined, 'left' | 'right'>([
   ['join-left', 'left'],

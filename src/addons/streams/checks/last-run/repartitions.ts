@@ -1,7 +1,7 @@
 // Finds records that wait in repartition topics which their operator no longer reads.
 import { isRepartitionTopic, REPARTITION_SUFFIX } from '../../../../../protocol/streams-topics.ts'
 import { isRetriableError } from '../../../../client/errors.ts'
-import { findRecord } from '../evidence.ts'
+import { findRecord } from '../../runtime/evidence.ts'
 import { type Change, commitsOf, type Comparison } from './comparison.ts'
 import { previousName } from './layout.ts'
 
