@@ -27,6 +27,12 @@ export class ScratchBytes {
     return text === this.#text ? this.#bytes : text
   }
 
+  /** Returns bytes for the caller to fill. */
+  reserve(length: number): Buffer {
+    this.#text = null
+    return length > SCRATCH_BYTES ? Buffer.allocUnsafe(length) : this.#view(length)
+  }
+
   #view(length: number): Buffer {
     return (this.#views[length] ??= this.#buffer.subarray(0, length))
   }

@@ -1,7 +1,7 @@
 // Buffers the output of a task until it is flushed: the records for sink topics, and every change
 // of each store, both encoded into the producer's batches. The changes of a key are not combined,
 // because a crash can cut a flush short, and the written part must be a consistent state.
-import type { Binary } from '../../../../protocol/records/binary.ts'
+import { type Binary, binaryString } from '../../../../protocol/records/binary.ts'
 import type { RecordBuffer } from '../../../client/index.ts'
 import { invalid, kindOf } from '../arguments.ts'
 import type { Headers } from '../record.ts'
@@ -166,8 +166,8 @@ export class Outbox {
 const NO_HEADERS: Headers = []
 
 class ChangelogBuffer implements ChangelogWriter {
-  /** The most recent change. */
-  readonly last: { key: string; value: Binary | null } = { key: '', value: null }
+  #lastKey: Binary = ''
+  #lastValue: Binary | null = null
   readonly #outbox: Outbox
   readonly #store: string
   /** Null if the store has not changed since the last `take`. */
@@ -183,15 +183,21 @@ class ChangelogBuffer implements ChangelogWriter {
     return this.#outbox.isClosed
   }
 
-  put(key: string, value: Binary | null, timestamp: number): void {
+  /** The most recent change. */
+  get last(): { key: string; value: Binary | null } {
+    const key = this.#lastKey
+    return { key: typeof key === 'string' ? key : binaryString(key), value: this.#lastValue }
+  }
+
+  put(key: Binary, value: Binary | null, timestamp: number): void {
     const { partition } = this.#outbox.options
     const record = { partition, key, value, timestamp, headers: NO_HEADERS }
     const target = this.#ensureTarget()
     if (timestamp < this.#oldestKept && value !== null)
       throw tooOldError(target.buffer.topic, timestamp)
     this.#outbox.addTo(target, record, this.#outbox.changeTag())
-    this.last.key = key
-    this.last.value = value
+    this.#lastKey = key
+    this.#lastValue = value
   }
 
   /** Returns the buffered changes, or null if there are none. */

@@ -12,8 +12,8 @@ import type { TimedEntries, TimedEntry, TimedKey } from './timed-entries.ts'
 
 interface RecentEntry extends TimedEntry {
   stored: Stored
-  /** The entries with the same ID. */
-  readonly siblings: EntryList
+  /** The entries with the same ID. Null if this is the only one and `#byId` has no list for it. */
+  siblings: EntryList | null
   /** Numbers the entries in the order in which they were added. */
   readonly serial: number
   /**
@@ -48,7 +48,8 @@ export class RecentEntries implements Expiry {
   lastTie: number
   readonly #retentionMs: number
   readonly #olderEntries: TimedEntries | null
-  #byId = new Map<string, EntryList>()
+  /** Most keys have a single entry at a time, which needs no list. */
+  #byId = new Map<string, RecentEntry | EntryList>()
   #byTime = newList()
   /** Entries from this time on are in memory. Earlier ones are only in `#olderEntries`. */
   #inMemorySince: number
@@ -109,10 +110,10 @@ export class RecentEntries implements Expiry {
   set(key: TimedKey, stored: Stored | null): void {
     if (stored !== null && key.time > this.#newest) this.#newest = key.time
     if (key.time < this.#inMemorySince) return this.#olderEntries!.set(key, stored)
-    const siblings = this.#byId.get(key.id)
-    const known = siblings && findExact(siblings, key)
+    const sameId = this.#byId.get(key.id)
+    const known = sameId && findExact(sameId, key)
     if (known === undefined) {
-      if (stored !== null) this.#add(key, stored, siblings)
+      if (stored !== null) this.#add(key, stored, sameId)
     } else if (stored === null) {
       this.#remove(known)
       if (known.state !== 'new') this.#olderEntries!.set(key, null)
@@ -158,8 +159,10 @@ export class RecentEntries implements Expiry {
       time < this.#inMemorySince
         ? [...this.#olderEntries!.ofKey(id, time, Math.min(to, this.#inMemorySince - 1))]
         : []
-    const low = { id, time, tie: -Infinity }
-    this.#byId.get(id)?.collect(low, { id, time: to, tie: Infinity }, found)
+    const sameId = this.#byId.get(id)
+    if (sameId instanceof SortedList)
+      sameId.collect({ id, time, tie: -Infinity }, { id, time: to, tie: Infinity }, found)
+    else if (sameId !== undefined && sameId.time >= time && sameId.time <= to) found.push(sameId)
     return found
   }
 
@@ -167,7 +170,10 @@ export class RecentEntries implements Expiry {
   ofKey(id: string, from: number, to: number): IterableIterator<TimedEntry> {
     return this.#iterate({ id, time: from, tie: -Infinity }, to, {
       older: (low, high) => this.#olderEntries!.ofKey(id, low, high),
-      recent: () => this.#byId.get(id),
+      recent: () => {
+        const sameId = this.#byId.get(id)
+        return sameId && this.#asList(sameId)
+      },
     })
   }
 
@@ -251,15 +257,23 @@ export class RecentEntries implements Expiry {
   }
 
   #find(key: TimedKey): RecentEntry | undefined {
-    const siblings = this.#byId.get(key.id)
-    return siblings && findExact(siblings, key)
+    const sameId = this.#byId.get(key.id)
+    return sameId && findExact(sameId, key)
   }
 
-  #add({ id: given, time, tie }: TimedKey, stored: Stored, known?: EntryList): void {
+  /** Gives a single entry a list, which stays until its key has no entries. */
+  #asList(sameId: RecentEntry | EntryList): EntryList {
+    if (sameId instanceof SortedList) return sameId
+    const list = newList()
+    list.add(sameId)
+    this.#byId.set(sameId.id, list)
+    return (sameId.siblings = list)
+  }
+
+  #add({ id: given, time, tie }: TimedKey, stored: Stored, sameId?: RecentEntry | EntryList): void {
+    const siblings = sameId === undefined ? null : this.#asList(sameId)
     // The entries of a key share one string.
-    const id = known?.first()!.id ?? detachString(given)
-    const siblings = known ?? newList()
-    if (known === undefined) this.#byId.set(id, siblings)
+    const id = siblings?.first()!.id ?? detachString(given)
     const entry: RecentEntry = {
       id,
       time,
@@ -269,15 +283,16 @@ export class RecentEntries implements Expiry {
       serial: this.#serial++,
       state: 'new',
     }
-    siblings.add(entry)
+    if (siblings === null) this.#byId.set(id, entry)
+    else siblings.add(entry)
     this.#byTime.add(entry)
     this.#count(entry, 1)
   }
 
   #remove(entry: RecentEntry): void {
     this.#byTime.delete(entry)
-    entry.siblings.delete(entry)
-    if (entry.siblings.first() === undefined) this.#byId.delete(entry.id)
+    entry.siblings?.delete(entry)
+    if (entry.siblings?.first() === undefined) this.#byId.delete(entry.id)
     this.#count(entry, -1)
   }
 
@@ -313,8 +328,8 @@ function newList(): EntryList {
   return new SortedList(compareKeys)
 }
 
-function findExact(list: EntryList, key: TimedKey): RecentEntry | undefined {
-  const found = list.ceiling(key)
+function findExact(sameId: RecentEntry | EntryList, key: TimedKey): RecentEntry | undefined {
+  const found = sameId instanceof SortedList ? sameId.ceiling(key) : sameId
   return found?.time === key.time && found.tie === key.tie ? found : undefined
 }
 

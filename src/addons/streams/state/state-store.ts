@@ -74,13 +74,21 @@ export interface ChangelogWriter {
    * user's code can outlive the task, and by then the entries may belong to its successor.
    */
   readonly isClosed: boolean
-  /** Logs a change. The changelog gets all changes, in this order. */
-  put(key: string, value: Binary | null, timestamp: number): void
+  /**
+   * Logs a change. The changelog gets all changes, in this order. The bytes of the key must stay
+   * unchanged until the next call.
+   */
+  put(key: Binary, value: Binary | null, timestamp: number): void
 }
 
 export function changelogOf(context: StoreContext, store: string): ChangelogWriter {
   const put: ChangelogWriter['put'] = (key, value, timestamp) =>
-    context.log(store, bytesOf(key), value === null ? null : bytesOf(value), timestamp)
+    context.log(
+      store,
+      bytesOf(typeof key === 'string' ? key : binaryString(key)),
+      value === null ? null : bytesOf(value),
+      timestamp,
+    )
   return context.changelog?.(store) ?? { isClosed: false, put }
 }
 

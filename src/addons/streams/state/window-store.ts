@@ -1,8 +1,10 @@
 // A store with one value for each key and window, or with several if duplicates are retained. A
 // window is deleted when another window starts more than the retention time after it.
-import { binaryString, bytesOf } from '../../../../protocol/records/binary.ts'
-import { int32In, int32String, int64String } from '../binary-serde.ts'
+import { binaryString, bytesOf, putBinary } from '../../../../protocol/records/binary.ts'
+import { putInt64 } from '../../../../protocol/records/int.ts'
+import { int32In } from '../binary-serde.ts'
 import type { Windowed } from '../record.ts'
+import { ScratchBytes } from '../scratch-bytes.ts'
 import { splitTime } from '../serdes.ts'
 import { MemoryEntries } from './entries.ts'
 import type { RecentEntries } from './recent-entries.ts'
@@ -52,6 +54,7 @@ export interface WindowStoreOptions {
  * retained.
  */
 export const SEQUENCE_BYTES = 4
+const TIME_BYTES = 8
 
 /** A window store, from ProcessorContext.getStateStore(). */
 export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> {
@@ -62,6 +65,7 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
   readonly #options: WindowStoreOptions
   readonly #context: StoreContext
   readonly #changelog: ChangelogWriter
+  readonly #keyBytes = new ScratchBytes()
   #windows: RecentEntries
 
   constructor(
@@ -168,9 +172,21 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
    * has the latest sequence number.
    */
   #put(key: TimedKey, stored: Stored | null, timestamp: number): void {
-    this.#windows.removeExpired((old) => this.#changelog.put(changelogKey(old), null, timestamp))
-    this.#changelog.put(changelogKey(key), stored?.value ?? null, timestamp)
+    this.#windows.removeExpired((old) =>
+      this.#changelog.put(this.#changelogKey(old), null, timestamp),
+    )
+    this.#changelog.put(this.#changelogKey(key), stored?.value ?? null, timestamp)
     if (stored !== null) this.#windows.noteLogged(key.time)
+  }
+
+  /** Fills reused bytes, because a joined string would have to be flattened and copied again. */
+  #changelogKey({ id, time: start, tie: sequence }: TimedKey): Uint8Array {
+    if (!Number.isInteger(start)) throw new RangeError(`${start} is not an integer`)
+    const bytes = this.#keyBytes.reserve(id.length + TIME_BYTES + SEQUENCE_BYTES)
+    const at = putBinary(bytes, 0, id)
+    putInt64(bytes, at, start)
+    bytes.writeUInt32BE(sequence, at + TIME_BYTES)
+    return bytes
   }
 
   /** Writes a change only to the entries, in a store without duplicates. */
@@ -193,10 +209,6 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
       yield { key: bytesOf(id), value: bytesOf(stored.value) }
     }
   }
-}
-
-function changelogKey({ id, time: start, tie: sequence }: TimedKey): string {
-  return id + int64String(start) + int32String(sequence)
 }
 
 /** Declares a window store for your own processors. */
