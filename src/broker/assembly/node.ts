@@ -55,7 +55,6 @@ export function nodeOf(
   const { nodeId: id, clusterId } = identity
   const metadata = metadataForHandlers(deps.metadata, scheduler)
   const ofClients = clientHandlers(env)
-  const like = config.get('samsa.like')
   const quotaEnv = { ...env, nodeId: id, metadata }
   const node: Node = {
     id,
@@ -101,7 +100,7 @@ export function nodeOf(
     metadata,
     replicaFetched: (partition) => replicas?.onFollowerFetch(partition),
     quorum: deps.metadata.server,
-    releaseCap: like === null ? null : new ReleaseCap(like),
+    releaseCap: releaseCapOf(env),
     handlersOn: (listener) => (listeners.isController(listener) ? controllerHandlers : ofClients),
     ...listenerAccessors(listeners),
     ownEndpoint: (listener) =>
@@ -146,4 +145,9 @@ function listenerAccessors(
     isControllerListener: (name) => listeners.isController(name),
     advertisesConnectionAddress: (name) => listeners.advertisesConnectionAddress(name),
   }
+}
+
+function releaseCapOf({ config }: BrokerEnvironment): ReleaseCap | null {
+  const like = config.get('samsa.like')
+  return like === null ? null : new ReleaseCap(like)
 }

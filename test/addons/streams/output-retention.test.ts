@@ -1,7 +1,10 @@
 // Tests results whose timestamps are older than the retention of their topic.
-import { expect, onTestFinished, test, vi } from 'vitest'
+import * as streams from 'samsa/streams'
+import { startKafka } from 'samsa/testing'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { Link } from '../../../src/client/index.ts'
+import { samsa } from './printed-command.ts'
 import { GUARANTEES, text } from './stage.ts'
 import { DAY_MS, timed, virtualStage } from './virtual-stage.ts'
 
@@ -62,4 +65,41 @@ test('a job that may not read the configuration is not stopped', async () => {
   await stage.run(copying)
   expect(stage.messages).toEqual([])
   expect((await stage.snapshot()).committed.get('in')!.get(0)!.offset).toBe(1)
+})
+
+describe('results that are older than the retention of their topic', () => {
+  test('stop the job with a command that keeps them', async () => {
+    const stage = await virtualStage({ in: 1, out: 1 })
+    for (let i = 0; i < 2; i++) {
+      await stage.send('in', [stage.now() - 8 * DAY_MS])
+      await stage.run(copying)
+      await stage.close()
+      await samsa(stage, /results to out-0.*: (samsa .*)/.exec(stage.messages[0]!)![1]!)
+    }
+    expect([(await stage.values('out')).length, stage.messages.length]).toEqual([2, 1])
+  })
+
+  test('are still written if DescribeConfigs gets no response', async () => {
+    const kafka = await startKafka({ topics: { in: 1, out: 1 } })
+    onTestFinished(() => kafka.stop())
+    const builder = new streams.StreamsBuilder()
+    builder.stream('in', { key: streams.Serdes.string, value: streams.Serdes.string }).to('out')
+    const options = { applicationId: 'app', bootstrapServers: kafka.bootstrapServers }
+    const application = new streams.KafkaStreams(builder.build(), options)
+    await application.start()
+    onTestFinished(() => application.close())
+    kafka.faults.add({ api: 'DescribeConfigs', then: 'hang' })
+    for (const value of ['first', 'second']) {
+      await kafka.produce('in', { value, timestamp: 1000 })
+      await kafka.waitFor('out', (record) => record.value === value, { timeoutMs: 15_000 })
+    }
+    expect(await kafka.records('out')).toHaveLength(2)
+  })
+
+  test('are written if the broker measures age from arrival', async () => {
+    const stage = await virtualStage({ in: 1, out: 1 }, ['samsa.record.age=arrival'])
+    await stage.send('in', [stage.now() - 8 * DAY_MS])
+    await stage.run(copying)
+    expect([(await stage.values('out')).length, stage.messages]).toEqual([1, []])
+  })
 })
