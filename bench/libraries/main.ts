@@ -128,6 +128,7 @@ function rethrowFor(side: Side): (error: Error) => never {
 }
 
 function versionOf(side: Side, { machine }: Results): string {
+  if (side === 'before') return 'of BENCH_BEFORE'
   if (side === 'librdkafka') return /^[\d.]+/.exec(machine.librdkafka)![0]
   if (side === 'kafka-streams') {
     const pom = readFileSync(KAFKA_STREAMS_POM, 'utf8')

@@ -7,6 +7,7 @@ import { runProgram } from '../../test/support/program.ts'
 
 export type Program =
   | 'samsa-streams'
+  | 'samsa-streams-before'
   | 'kafka-streams'
   | 'samsa-client'
   | 'kafkajs-client'
@@ -46,9 +47,11 @@ export function kafkaStreamsClassPath(): string {
  */
 async function bundled(program: Program): Promise<string> {
   const outfile = path.join(BUNDLES, `${program}.mjs`)
-  const streams = { path: path.resolve('dist', 'streams.js'), external: true }
+  const isBefore = program === 'samsa-streams-before'
+  const checkout = isBefore ? process.env['BENCH_BEFORE']! : '.'
+  const streams = { path: path.resolve(checkout, 'dist', 'streams.js'), external: true }
   await build({
-    entryPoints: [path.join(WORKERS, `${program}.ts`)],
+    entryPoints: [path.join(WORKERS, `${isBefore ? 'samsa-streams' : program}.ts`)],
     outfile,
     bundle: true,
     format: 'esm',

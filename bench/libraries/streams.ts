@@ -89,7 +89,7 @@ function workloadOf(
     area: 'streams',
     label,
     note: NOTE,
-    peers: ['kafka-streams'],
+    peers: process.env['BENCH_BEFORE'] ? ['before', 'kafka-streams'] : ['kafka-streams'],
     size: { records, keys: KEYS },
     group: `${variant.topology}-${variant.isOnDisk ? 'disk' : 'memory'}`,
     prepare(environment, size) {
@@ -122,7 +122,12 @@ async function prepare(
       windowMs: data.JOIN_WINDOW_MS,
       graceMs: data.JOIN_GRACE_MS,
     }
-    const program = side === 'samsa' ? 'samsa-streams' : 'kafka-streams'
+    const program =
+      side === 'samsa'
+        ? 'samsa-streams'
+        : side === 'before'
+          ? 'samsa-streams-before'
+          : 'kafka-streams'
     const worker = await environment.worker(side, program)
     recyclePages(variant.isCached ? 0 : job.records * WRITTEN_BYTES_PER_RECORD)
     const { sample } = await worker.run(job, () => untilCommitted(environment, job))

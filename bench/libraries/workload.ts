@@ -5,6 +5,7 @@ import type { Sample } from './worker.ts'
 /** The implementations that can be measured. Each workload compares Samsa with some of the rest. */
 export const SIDES = {
   samsa: 'Samsa',
+  before: 'Samsa before',
   'kafka-streams': 'Kafka Streams',
   librdkafka: 'librdkafka',
   kafkajs: 'kafkajs',
