@@ -224,10 +224,14 @@ function laterHeadersIn(first: Row, rest: readonly Row[]): Row[] {
   const [next] = rest
   const isApart = next !== undefined && next.line > first.line + 1 && !isDoubleSpaced(rest)
   if (isApart && filledWidth(next.cells) > filledWidth(first.cells)) return [next]
-  // A header has a title for each column, except perhaps the first or the last.
+  // A header has a title for each column, except perhaps the first. A row without the last can
+  // also be a title. It counts as a header only if it is spaced like the rows below it.
   const typical = median(body.map(filledCount))
   const lacksLast =
-    filledCount(first) > 1 && first.cells.length === typical && titlesOf(first).at(-1) === ''
+    isDoubleSpaced([first, ...rest]) &&
+    filledCount(first) > 1 &&
+    first.cells.length === typical &&
+    titlesOf(first).at(-1) === ''
   const count = filledCount(first) + Number(lacksLast || first.cells[0]!.text.trim() === '')
   const fuller = count < typical ? rest.find((row) => filledCount(row) >= typical) : undefined
   return fuller !== undefined && (!hasData(fuller) || count <= typical / 2) ? [fuller] : []

@@ -279,6 +279,7 @@ test.each([
 
 test.each([
   'Report,May,\n\nname,n,city\nAnn,x,',
+  'Report,May,\nname,city,tag\nAnn,Oslo,vip\nBob,Rome,new\nCy,Bern,old\n',
   'Report,May,\n\nname,2021,2022\nAnn,1,2\nBob,3,4',
 ])('does not take the title of %j for the header', async (content) => {
   expect(await valuesByAdvice(content)).toContainEqual(expect.stringMatching(/^\{"name":"Ann"/))
