@@ -1,4 +1,6 @@
 // Writes the keys and JSON values of many records into shared blocks of memory.
+import { asBuffer } from '../../../protocol/records/binary.ts'
+import { slicerOf } from '../../../protocol/records/decode.ts'
 
 const BLOCK_BYTES = 64 * 1024
 const QUOTE = 0x22
@@ -10,13 +12,14 @@ const ESCAPES = Array.from({ length: BACKSLASH + 1 }, (_, byte) =>
 
 export class JsonBytes {
   #block = Buffer.alloc(0)
+  #slice = slicerOf(this.#block)
   /** The range of the bytes that have been written and not yet taken. */
   #start = 0
   #at = 0
 
   /** Returns the bytes written since the last call. They are never overwritten. */
   take(): Buffer {
-    const bytes = this.#block.subarray(this.#start, this.#at)
+    const bytes = asBuffer(this.#slice(this.#start, this.#at - this.#start)!)
     this.#start = this.#at
     return bytes
   }
@@ -71,5 +74,6 @@ export class JsonBytes {
     this.#at = this.#block.copy(block, 0, this.#start, this.#at)
     this.#start = 0
     this.#block = block
+    this.#slice = slicerOf(block)
   }
 }
