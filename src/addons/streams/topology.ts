@@ -124,6 +124,8 @@ export class Topology {
   readonly repartitionTopics = new Map<string, number | null>()
   /** The repartition topics of `KTable.groupBy`, whose records add and subtract rows. */
   readonly tableUpdateTopics = new Set<string>()
+  /** For the source of a foreign-key join's responses, the table whose partitions they keep. */
+  readonly respondsTo = new Map<string, string>()
   /** The primary-key joins of tables, by the name of the node that merges their sides. */
   readonly tableJoins = new Map<string, TableJoin>()
   /** The numbered names that the builder has generated. */

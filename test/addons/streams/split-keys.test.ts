@@ -346,6 +346,29 @@ test('a join with a table stops for a stream whose keys go round-robin', async (
   ])
 })
 
+describe.each([
+  ['keeps its keys', (stream) => stream, ['murmur2', 'crc32']],
+  ['is repartitioned', (stream) => stream.repartition(), ['murmur2']],
+])('a stream that %s and looks up a foreign-key join', (_, route, healthy) => {
+  test.each(['murmur2', 'crc32'])('of rows from %s is complete or stops', async (hash) => {
+    const { create, write, run, cluster, messages } = await setUp(hash, 'murmur2')
+    await create('events', 3)
+    let matches = 0
+    await run((builder) => {
+      const joined = builder
+        .table('in', text)
+        .join(rows(builder), String, String, { value: text.value })
+      route(builder.stream('events', text))
+        .join(joined, String)
+        .foreach(() => matches++)
+    })
+    await write('events', hash)
+    await cluster.pass(10_000)
+    if (healthy.includes(hash)) expect([matches, messages]).toEqual([KEYS.length, []])
+    else expect(messages).toEqual([expect.stringMatching(/producer of in .*stream\('in'\)/)])
+  })
+})
+
 describe('a table', () => {
   const regroup = (table) => table.groupBy((_key, value) => [value, value], text).count()
 
@@ -396,6 +419,37 @@ test('a self-join with one repartitioned side is rejected, and its remedy is com
   expect(await snapshot()).toEqual(before)
   await run(selfJoin((all) => all.repartition()))
   expect([matches, messages]).toEqual([transfers.length, []])
+})
+
+test('a join that repartition() cannot separate is complete in two applications', async () => {
+  const { admin, pass, now, run, messages } = await virtualStage({ a: 3, b: 3, rows: 3, keyed: 3 })
+  const records = Array.from({ length: 1000 }, (_, i) => {
+    const key = Buffer.from(`${i}`)
+    return { key, value: key, timestamp: now() - 86_400_000 + i * 10_000 }
+  })
+  for (const topic of ['a', 'b']) await pass(produce(admin, topic, records))
+  let matches = 0
+  const rekeyed = (builder, table) =>
+    builder
+      .stream('a', text)
+      .leftJoin(table, String)
+      .map((key, value) => [key, value], text)
+  const join = (left, right, table) =>
+    left
+      .join(right, String, JoinWindows.ofTimeDifferenceAndGrace(60_000, 5000))
+      .leftJoin(table, String)
+      .foreach(() => matches++)
+  await run((builder) => {
+    const table = rows(builder)
+    join(rekeyed(builder, table), builder.stream('b', text).repartition(), table)
+  })
+  expect(messages.splice(0)).toEqual([expect.stringContaining('second application')])
+  await run((builder) => rekeyed(builder, rows(builder)).to('keyed'))
+  await run(
+    (builder) => join(builder.stream('keyed', text), builder.stream('b', text), rows(builder)),
+    { applicationId: 'second' },
+  )
+  expect([matches, messages]).toEqual([records.length, []])
 })
 
 test.each(Object.keys(JOINS))('both remedies complete a join by %s', async (join) => {

@@ -27,7 +27,9 @@ export function joinOrderProblem(topology: Topology): StreamsError | null {
       'INVALID_TOPOLOGY',
       `A backlog would lose results of ${by}, because its tasks read ${direct.join(' and ')} ` +
         'before they have repartitioned the other side. Call repartition() on the side that ' +
-        'keeps its key too, as in stream.selectKey(...).join(stream.repartition(), ...)',
+        'keeps its key too, as in stream.selectKey(...).join(stream.repartition(), ...). ' +
+        'If the join is still rejected, write the other side to a topic with to(), and run the ' +
+        'join in a second application',
     )
   }
   return null

@@ -20,6 +20,14 @@ export function sourcesOf(topology: Topology, { node }: Side): SourceNode[] {
   return topology.sources().filter(({ name }) => upstream.has(name))
 }
 
+/** Returns the sources whose partitioners decide in which tasks the keys of a side are. */
+export function placingSourcesOf(topology: Topology, side: Side): SourceNode[] {
+  return sourcesOf(topology, side).flatMap((source) => {
+    const node = topology.respondsTo.get(source.name)
+    return node === undefined ? source : placingSourcesOf(topology, { node })
+  })
+}
+
 /** Returns the meetings that depend on the partitioner of a producer. */
 export function meetingsAtRisk(topology: Topology): Meeting[] {
   const lookedUp = topology.meetings.flatMap(({ rule, sides }) =>
@@ -29,7 +37,7 @@ export function meetingsAtRisk(topology: Topology): Meeting[] {
   return topology.meetings.filter(
     ({ rule, sides }) =>
       !(rule === 'table' && lookedUp.includes(sides[0]!.node)) &&
-      !sides.every((side) => sourcesOf(topology, side).every(isRepartitioned)),
+      !sides.every((side) => placingSourcesOf(topology, side).every(isRepartitioned)),
   )
 }
 

@@ -105,6 +105,7 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
     partitionOf: (response: unknown) => (response as PartitionedResponse<VO>).partition,
   }
   addRepartitionNodes(rows.stage, back, [names.receiver, names.notifier])
+  graph.topology.respondsTo.set(back.source, rows.stage.name)
   const sources = meets(rows.stage, back.source)
   const resolver = resolve(join, rows.view, { key, value }, names)
   graph.process(

@@ -7,8 +7,8 @@ import { KeyPlaces, type Split } from '../checks/key-places.ts'
 import {
   meetingsAtRisk,
   outdatedPlace,
+  placingSourcesOf,
   type RowHistory,
-  sourcesOf,
   splitKeyError,
 } from '../checks/split-keys.ts'
 import type { KeyWatch, KeyWatches, Meeting } from '../meetings.ts'
@@ -209,7 +209,7 @@ export class SplitKeys {
 
   #topicsOf(watched: Watched, side: number): { all: string[]; given: string[] } {
     const { names, topology } = this.#options
-    const sources = sourcesOf(topology, watched.meeting.sides[side]!)
+    const sources = placingSourcesOf(topology, watched.meeting.sides[side]!)
     const inputs = new Set(this.#tasksOf(watched).flatMap(({ topics }) => topics))
     const all = [...inputs].filter((topic) => sources.some((one) => names.isRead(one, topic)))
     return { all, given: all.filter((topic) => !names.isOwn(topic)) }
