@@ -11,15 +11,19 @@ const SHOWN_WORDS = 3
 
 /** `bytes` are the part of the file that has the first invalid byte. */
 export function notUtf8Error(bytes: Buffer, line: number): ImportFormatError {
+  const written = bytes.toString('latin1')
   // In these encodings, no byte below "@" is part of another character.
-  const words = [...new Set(bytes.toString('latin1').match(/[@-\xFF]{1,200}/g))]
+  const words = [...new Set(written.match(/[@-\xFF]{1,200}/g))]
     .filter((word) => !isUtf8(Buffer.from(word, 'latin1')))
     .slice(0, MAX_SAMPLED_WORDS)
-  // Latin text has few accented letters in a row.
-  const isLatin = words.filter((word) => /[\x80-\xFF]{3}/.test(word)).length <= words.length / 2
+  // A Latin word has few accented letters in a row, or else several letters without an accent.
+  const foreign = words.filter((word) => /[\x80-\xFF]{3}/.test(word) && !/[a-z]{4}/i.test(word))
+  const isLatin = foreign.length <= words.length / 2
   const telling = words.filter((word) => decoded(word, LATIN[0]!) !== decoded(word, LATIN[1]!))
   const sample = (isLatin && telling.length > 0 ? telling : words).slice(0, SHOWN_WORDS).join(' ')
-  const encodings = isLatin ? LATIN.slice(0, telling.length > 0 ? 2 : 1) : OTHER_SCRIPTS
+  const encodings = isLatin
+    ? LATIN.slice(0, telling.length > 0 ? 2 : 1)
+    : OTHER_SCRIPTS.filter((encoding) => decoded(written, encoding) !== undefined)
   const readings = encodings.flatMap((encoding) => {
     const text = decoded(sample, encoding)
     return text === undefined || /\p{C}/u.test(text) ? [] : `${excerpt(text)} in ${encoding}`

@@ -19,8 +19,9 @@ const MAX_LABEL_BYTES = 40
 const LABEL_ENDINGS = new Uint8Array(1 << 15)
 for (const word of TOTAL_WORDS) LABEL_ENDINGS[endingOf(Buffer.from(word.slice(-3)), 3)] = 1
 
-const NOTE_START = /^\s*(\* |\u00A9|(source|note|quelle)s? ?:|\(\d+ rows?\b|[-=_]{5})/i
+const NOTE_START = /^\s*(\* |\u00A9|(source|note|quelle)s? ?:|\(\d+ rows?\b|[-=_*]{5})/i
 const NOTE_LABEL = /^\p{L}+ ?: /u
+const SENTENCE = /\p{L} \p{L}+ \p{L}/u
 const HASH = 0x23
 const SPACE = 0x20
 const COLON = 0x3a
@@ -69,6 +70,8 @@ export function isNote(row: RowRanges, width: number, isApart: boolean): boolean
   if (!isShort && !row.isBlankFrom(1)) return false
   const text = row.text(0)
   if (NOTE_START.test(text) || (isApart && /\p{L}/u.test(text))) return true
+  // A footnote can have its number in the first cell.
+  if (isShort && isApart && row.count === 2 && SENTENCE.test(row.text(1))) return true
   return isShort && NOTE_LABEL.test(text) && !hasData(row.toRow())
 }
 

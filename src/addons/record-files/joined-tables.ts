@@ -89,9 +89,23 @@ export class JoinedTables {
       if (isRepeated) this.#doubt(line)
       return false
     }
-    if (isRepeated) this.#order = undefined
+    if (isRepeated) {
+      this.#order = undefined
+      if (!startsFile) this.#reportRepeat(line)
+      return true
+    }
     const mayBeHeader = startsFile || this.#isTitle(cells[0]) || this.#isTitle(cells[1])
-    return isRepeated || (mayBeHeader && this.#takeChangedHeader(row))
+    return mayBeHeader && this.#takeChangedHeader(row)
+  }
+
+  /** A table's first row can be a record that was taken for a header, and that occurs twice. */
+  #reportRepeat(line: number): void {
+    if (this.#form === undefined) return
+    const advice =
+      this.#form.headerLine === undefined
+        ? ' If the table has no header row, set the header line to 0.'
+        : ''
+    this.#warn(`Skipping this repeat of the header row, and any later ones.${advice}`, line)
   }
 
   #isTitle(cell: Cell | undefined): boolean {

@@ -152,8 +152,15 @@ function readingOf(
   const read = (separator: string) => candidateOf(separator, rowsOf(start, separator, line), form)
   const readStrictly = (separator: string) =>
     candidateOf(separator, wellQuotedRows(rowsOf(start, separator, line)), form)
-  const detect = () =>
-    bestOf(SEPARATORS.map(readStrictly), form) ?? bestOf(SEPARATORS.map(read), form) ?? read('')
+  const detect = () => {
+    const strict = SEPARATORS.map(readStrictly)
+    return (
+      byNamedColumns(strict, form) ??
+      bestOf(strict, form) ??
+      bestOf(SEPARATORS.map(read), form) ??
+      read('')
+    )
+  }
   const reading = declared === undefined ? detect() : read(declared)
   if (reading !== undefined) return reading
   if (declared === undefined && read(' ') !== undefined)
@@ -324,6 +331,23 @@ function candidateOf(
     agreement: matching.length / (rows.length - at),
     isBroken,
   }
+}
+
+/**
+ * If the columns are named, the header line can be any text above the records. Returns the only
+ * reading in which the records have these columns, unless that line has them in some reading.
+ */
+function byNamedColumns(
+  all: readonly (SeparatorCandidate | undefined)[],
+  { headerLine, columns }: RecordForm,
+): SeparatorCandidate | undefined {
+  if (!headerLine || columns === undefined) return undefined
+  const readings = all.filter((each) => each !== undefined)
+  if (readings.some(({ first }) => first.cells.length === columns.length)) return undefined
+  const fitting = readings.filter(
+    ({ rest }) => median(rest.map(({ cells }) => cells.length)) === columns.length,
+  )
+  return fitting.length === 1 ? fitting[0] : undefined
 }
 
 /** Returns the reading with the earliest header row that most rows agree with. */

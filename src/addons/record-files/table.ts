@@ -41,8 +41,8 @@ export interface TableOptions extends RecordOptions {
 
 type Result = FileRecord | ImportFormatError
 
-/** A longer run of rows that look like totals or notes is read as records. */
-const MAX_HELD_ROWS = 100
+/** If this many totals or notes follow a row of the same kind, it counts as part of the end. */
+const MAX_HELD_ROWS = 1000
 
 export class TableReader {
   readonly #layout: TableLayout
@@ -116,8 +116,10 @@ export class TableReader {
     const isRemark = ranges.count < names.length && isComment(ranges, names.length, isPadded)
     const row = this.#joined === undefined || isRemark ? ranges : this.#joined.rangesOf(ranges)
     if (row === undefined) return undefined
-    if (isComment(row, names.length, isPadded)) return this.#extraResultOf('comment', row.toRow())
-    const kind = this.#endKindOf(row, followsGap)
+    // A label or a # comes first as the row is written, whatever the order of its columns.
+    if (isComment(ranges, names.length, isPadded))
+      return this.#extraResultOf('comment', row.toRow())
+    const kind = this.#endKindOf(ranges, followsGap)
     this.#isAfterExtraRow = kind !== undefined
     if (kind === undefined) {
       this.#hasRecord = true
@@ -125,14 +127,15 @@ export class TableReader {
       return row.count === names.length ? this.#recordOf(row) : this.#fittedRecordOf(row.toRow())
     }
     if (this.#options.form.extraRows === 'load') return this.#extraResultOf(kind, row.toRow())
-    this.#held.push({ kind, row: row.toRow() })
-    return undefined
+    if (this.#held.push({ kind, row: row.toRow() }) <= MAX_HELD_ROWS) return undefined
+    const oldest = this.#held.shift()!
+    return this.#extraResultOf(oldest.kind, oldest.row)
   }
 
   /** Returns what the row would be if no record followed it. */
   #endKindOf(row: RowRanges, followsGap: boolean): ExtraKind | undefined {
     const width = this.#layout.names.length
-    if (width < 2 || !this.#hasRecord || this.#held.length === MAX_HELD_ROWS) return undefined
+    if (width < 2 || !this.#hasRecord) return undefined
     if (isTotals(row)) return 'totals'
     const isApart =
       this.#isAfterExtraRow || (followsGap && (row.count < width || !this.#hasInnerGaps))

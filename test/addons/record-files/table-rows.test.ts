@@ -17,7 +17,7 @@ const OPTIONS = {
 const TITLES = ['name', 'kind', 'count', 'city']
 
 /** Returns the cells of each record, or the first error. */
-function load(content: string, form: RecordForm): string[][] | ImportFormatError {
+function load(content: string | Buffer, form: RecordForm): string[][] | ImportFormatError {
   const rows: string[][] = []
   try {
     const read = fileReader({ ...OPTIONS, form: { format: 'table', ...form } })
@@ -156,4 +156,57 @@ test('reports each bad row with a code and its line, and continues', () => {
   expect(
     Array.from(results, (each) => `${each.line} ${each instanceof Error ? each.code : 'record'}`),
   ).toEqual(['1 record', '2 cell', '3 row-width', '4 comment', '5 record', '6 totals', '7 note'])
+})
+
+test('reports the first repeat of the header that it skips', () => {
+  const notices: string[] = []
+  const warn = (message: string, line: number) => notices.push(`${line}: ${message}`)
+  const content = 'ham\tOk\nspam\tFree\nham\tOk\nham\tNo\nham\tOk\n'
+  const read = fileReader({ ...OPTIONS, warn, form: { format: 'table' } })
+  expect(Array.from(read(Buffer.from(content), true))).toHaveLength(2)
+  expect(notices).toEqual([expect.stringMatching(/^3: Skipping this repeat .* header line to 0/)])
+  expect(load(content, { headerLine: 0 })).toHaveLength(5)
+})
+
+test.each(['"Posted"', 'Posted; all of them'])(
+  'detects the separator below the header line %s if the columns are named',
+  (title) => {
+    const content = `a,b,c\n${title}\n"1","x","y"\n"2","x","z"\n`
+    expect(load(content, { headerLine: 2, columns: ['a', 'b', 'c'] })).toEqual([
+      ['1', 'x', 'y'],
+      ['2', 'x', 'z'],
+    ])
+  },
+)
+
+test('treats a line of stars and numbered footnotes as notes', () => {
+  const content = 'a;b;c\nx;1;2\ny;3;4\nz;5;6\n\n*****\nNotes\n\n"1.";"Only the western states."\n'
+  expect(load(content, { headerLine: 1 })).toMatchObject({ code: 'note', line: 6 })
+  expect(load(content, { headerLine: 1, extraRows: 'skip' })).toHaveLength(3)
+})
+
+test.each([100, 101, 150, 1000, 1001, 2500])('never guesses about %i rows of totals', (count) => {
+  const content = `a,b\nx,1\n${'Total,1\n'.repeat(count)}`
+  expect(load(content, {})).toMatchObject({ code: 'totals', line: 3 })
+  expect(load(content, { extraRows: 'load' })).toHaveLength(count + 1)
+  expect(load(content, { extraRows: 'skip' })).toEqual([['x', '1']])
+})
+
+test('recognizes totals and comments below a header in another order', () => {
+  const content = 'a,b\nx,1\n\uFEFFb,a\n2,y\n# later,\nTotal,3\n'
+  expect(load(content, { headerLine: 1, extraRows: 'skip' })).toEqual([
+    ['x', '1'],
+    ['y', '2'],
+  ])
+})
+
+test('offers a Latin code page for English words with damaged punctuation', () => {
+  const content = Buffer.from('a,b\nGeorge\x89\xDB\xAAs,end.\x89\xDB\x9D \n', 'latin1')
+  expect(load(content, {})).toMatchObject({ fix: { encoding: 'windows-1252' } })
+})
+
+test('does not show a reading in an encoding that fails on the same text', () => {
+  const content = Buffer.from('a,b\n\xC4\xE0\xF2\xE0\xEC,1\n', 'latin1')
+  expect(load(content, { encoding: 'gbk' })).toBeInstanceOf(ImportFormatError)
+  expect(load(content, {})).toMatchObject({ message: expect.not.stringContaining('gbk') })
 })
