@@ -29,7 +29,7 @@ const MAX_DATA_LENGTH = 200
 /** Checks a header row that was detected. Throws ImportFormatError. */
 export function checkDetectedHeader(sample: TableSample): void {
   checkTitles(sample)
-  checkLaterHeader(sample)
+  checkLaterHeader({ ...sample, rest: withoutInnerComments(sample) })
   checkIsNotData(sample)
 }
 
@@ -150,6 +150,21 @@ function checkTitles({ skipped, first, rest }: TableSample): void {
     first.line,
     { headerLine: first.line },
     { headerLine: top.line, columns: usableNames(titlesOf(top).slice(0, 1)) },
+  )
+}
+
+/** A comment between two records says nothing about the header. */
+function withoutInnerComments({ first, rest }: TableSample): Row[] {
+  const isRecord = (row: Row | undefined): boolean =>
+    row?.cells.length === first.cells.length && hasData(row)
+  return rest.filter(
+    ({ cells }, i) =>
+      !(
+        /^#+\s/.test(cells[0]!.text) &&
+        cells.length !== first.cells.length &&
+        isRecord(rest[i - 1]) &&
+        isRecord(rest[i + 1])
+      ),
   )
 }
 

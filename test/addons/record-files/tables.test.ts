@@ -285,6 +285,11 @@ test.each([
   expect(await valuesByAdvice(content)).toContainEqual(expect.stringMatching(/^\{"name":"Ann"/))
 })
 
+test('does not offer a wide comment between records as the header', async () => {
+  const content = 'a,b\nx,1\ny,2\n# a,b,c\nz,3'
+  expect(await valuesByAdvice(content)).toEqual([await valuesOf('a,b\nx,1\ny,2\nz,3')])
+})
+
 test('reads a table that starts with JSON if its separator is declared', async () => {
   const form = { separator: '\t', columns: ['a', 'b'] }
   expect(await valuesOf('{"n":1}\tx', form)).toBe(JSON.stringify({ a: '{"n":1}', b: 'x' }))
