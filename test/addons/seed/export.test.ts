@@ -137,7 +137,9 @@ fullTest("an export loads although the source's brokers have higher limits", asy
   expect(source.warnings).toHaveLength(2)
   const copy = await startTarget()
   await copy.apply(await load(files))
-  expect((await exportOf(copy))['seed.yaml']).toBe(files['seed.yaml'])
+  const [own, other] = await Promise.all([source, copy].map(({ client }) => client.metadata([])))
+  const expected = files['seed.yaml'].replace(own.clusterId, other.clusterId)
+  expect((await exportOf(copy))['seed.yaml']).toBe(expected)
 })
 
 test('text stays text in a topic whose subject was soft-deleted', async () => {
