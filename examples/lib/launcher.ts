@@ -3,7 +3,7 @@
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { temporaryFolder } from './data-folder.ts'
+import { createTemporaryFolder } from './data-folder.ts'
 import { choosePort } from './ports.ts'
 import { type Program, type ProgramOptions, startProgram } from './programs.ts'
 
@@ -32,7 +32,7 @@ export async function startBroker(seed: URL, options: string[] = []) {
     ...options,
   ]
   // In the user's folder, it would read samsa.yaml and become that project's broker.
-  await startSamsa(args, { ready: BROKER_IS_READY, cwd: temporaryFolder('samsa-example') })
+  await startSamsa(args, { ready: BROKER_IS_READY, cwd: createTemporaryFolder('samsa-example') })
   return { bootstrapServers: `localhost:${port}`, mapUrl: `http://localhost:${consolePort}/flow` }
 }
 
