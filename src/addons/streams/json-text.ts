@@ -6,8 +6,9 @@ import { isNativeJson } from '../../../base/native-json.ts'
 import { kindOf } from './arguments.ts'
 
 /**
- * An ExactDecimal that its digits do not identify is written with an exponent that starts with five
- * zeros, which does not change its value.
+ * An ExactDecimal is written with an exponent that starts with five zeros, which does not change
+ * its value. A long one needs no such mark, but stored keys, their partitions and the hashes of a
+ * foreign-key join depend on these bytes.
  */
 const DECIMAL_EXPONENT = /E(-?)00000(\d*)$/
 const MAY_HAVE_EXPONENT = /\dE-?00000/
@@ -39,7 +40,6 @@ function isLongDecimal(number: string): boolean {
 }
 
 function decimalText(text: string): string {
-  if (isLongDecimal(text)) return text
   const [digits, exponent = ''] = text.split(/[eE]\+?/)
   return exponent.startsWith('-')
     ? `${digits}E-00000${exponent.slice(1)}`

@@ -55,7 +55,7 @@ test('a circular value fails', () => {
 test('a precise decimal is written as a number with all its digits', () => {
   const amount = new ExactDecimal('-1.333333333333333333e-2')
   expect(write({ amount, text: String(amount) })).toBe(
-    '{"amount":-1.333333333333333333e-2,"text":"-1.333333333333333333e-2"}',
+    '{"amount":-1.333333333333333333E-000002,"text":"-1.333333333333333333e-2"}',
   )
   expect(write([new ExactDecimal('0.33333333333333333')])).toBe('[0.33333333333333333E00000]')
   expect(read(write({ price: { toJSON: () => amount } }))).toEqual({ price: amount })
@@ -100,8 +100,15 @@ test('a decimal of more than 17 significant digits is written back with its digi
       const number = `${all.slice(0, point) || '-0'}.${all.slice(point)}${suffix}`
       const text = `{"eth":${number},"id":9007199254740993,"note":"${number}","rate":0.1}`
       expect(read(number)).toEqual(new ExactDecimal(number))
-      expect(write(read(text))).toBe(text)
+      expect(write(read(text)).replace(/E-?00000\d*/, suffix)).toBe(text)
+      expect(JSON.parse(write(read(text)))).toEqual(JSON.parse(text))
     }),
     { seed: 1, numRuns: 500 },
   )
+})
+
+test('a key with a long decimal has the bytes that 0.11.0 stored', () => {
+  const stored = '{"rate":1.234567890123456789E00000}'
+  expect(write({ rate: new ExactDecimal('1.234567890123456789') })).toBe(stored)
+  expect(write(read(stored))).toBe(stored)
 })

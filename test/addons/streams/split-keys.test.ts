@@ -186,12 +186,15 @@ describe('an aggregation', () => {
         return expect([await totals(stage), stage.messages]).toEqual([KEYS.map(() => '2'), []])
       expect(stage.messages.splice(0).slice(0, 1)).toEqual(STOPPED)
       await stage.close()
+      // Two instances may have committed the split, which then counts at the next record of a key.
+      if (how === 'two instances') await stage.write('in', other)
       await stage.run(counting())
       expect(stage.messages.splice(0)).toEqual(STOPPED)
       const repartitioned = counting((stream) => stream.repartition())
       await stage.reset(repartitioned)
       await stage.run(repartitioned)
-      expect([await totals(stage), stage.messages]).toEqual([KEYS.map(() => '2'), []])
+      const total = how === 'two instances' ? '3' : '2'
+      expect([await totals(stage), stage.messages]).toEqual([KEYS.map(() => total), []])
     })
   })
 
@@ -281,7 +284,11 @@ describe('an aggregation', () => {
     expect(messages).toEqual(STOPPED)
   })
 
-  test('with a stored key in every partition, as 0.11.0 allowed, stops at its next record', async () => {
+  // 0.11.0 allowed a key in every partition, and compaction or retention can remove some copies.
+  test.each([
+    ['every partition', [1, 2]],
+    ['some partitions', [1]],
+  ])('with a stored key in %s stops only at its next record', async (_, copies) => {
     const { run, close, send, records, admin, pass, messages } = await virtualStage({
       in: 3,
       out: 1,
@@ -294,7 +301,7 @@ describe('an aggregation', () => {
       produce(
         admin,
         'app-n-changelog',
-        [1, 2].map((partition) => ({ key, value, partition })),
+        copies.map((partition) => ({ key, value, partition })),
       ),
     )
     await send('in', ['x'], { key: 'other' })
@@ -384,6 +391,27 @@ describe('a table', () => {
     expect(failures).toMatchObject(Array(stops).fill({ code: 'NOT_COPARTITIONED' }))
   })
 
+  test('with a row in every partition stops a table join, but not two lookups', async () => {
+    const { send, run, failures } = await virtualStage({ in: 3, rows: 3, other: 3 })
+    for (const topic of ['rows', 'other'])
+      for (const partition of [0, 1, 2]) await send(topic, ['x'], { partition })
+    await send('in', ['x'])
+    let matches = 0
+    const other = (builder) => builder.table('other', { ...text, timestamp: () => 0 })
+    await run((builder) =>
+      builder.stream('in', text).join(rows(builder).join(other(builder), String), String),
+    )
+    expect(failures.splice(0)).toMatchObject([{ code: 'NOT_COPARTITIONED' }])
+    const lookups = (builder) =>
+      builder
+        .stream('in', text)
+        .join(rows(builder), String)
+        .join(other(builder), String)
+        .foreach(() => matches++)
+    await run(lookups, { applicationId: 'second' })
+    expect([matches, failures]).toEqual([1, []])
+  })
+
   test('continues if a row was deleted before it moved, far back in a backlog', async () => {
     const { send, run, messages } = await virtualStage({ rows: 2 })
     await send('rows', ['x'], { partition: 0 })
@@ -450,6 +478,85 @@ test('a join that repartition() cannot separate is complete in two applications'
     { applicationId: 'second' },
   )
   expect([matches, messages]).toEqual([records.length, []])
+})
+
+describe('a join after a foreign-key join', () => {
+  const WINDOWS = JoinWindows.ofTimeDifferenceAndGrace(60_000, 5000)
+  const COUNT = 1000
+  const results = (builder, topic = 'a', table = rows(builder)) =>
+    builder
+      .table(topic, text)
+      .join(table, () => 'k', String, { value: text.value })
+      .toStream()
+
+  async function setUpBacklog() {
+    const stage = await virtualStage({ a: 3, b: 3, rows: 3, other: 3, keyed: 3 })
+    for (const topic of ['rows', 'other']) await stage.send(topic, ['x'], { key: 'k' })
+    const records = Array.from({ length: COUNT }, (_, i) => {
+      const key = Buffer.from(`${i}`)
+      return { key, value: key, timestamp: stage.now() - 86_400_000 + i * 10_000 }
+    })
+    for (const topic of ['a', 'b']) await stage.pass(produce(stage.admin, topic, records))
+    const matchesOf = async (sides, applicationId = 'app') => {
+      let matches = 0
+      const define = (builder) => {
+        const [left, right = builder.stream('b', text)] = sides(builder)
+        left.join(right, String, WINDOWS).foreach(() => matches++)
+      }
+      await stage.run(define, { applicationId })
+      return matches
+    }
+    return { ...stage, matchesOf }
+  }
+
+  test.each([
+    ['a repartition topic', (builder) => [results(builder).repartition()]],
+    ['two repartition topics', (builder) => [results(builder).repartition().repartition()]],
+    [
+      'an output topic',
+      (builder) => {
+        results(builder).to('keyed')
+        return [builder.stream('keyed', text)]
+      },
+    ],
+  ])('and %s is rejected, and is complete in two applications', async (_, sides) => {
+    const { matchesOf, run, messages } = await setUpBacklog()
+    expect([await matchesOf(sides), messages.splice(0)]).toEqual([
+      0,
+      [expect.stringMatching(/backlog.*read b before.*second application/)],
+    ])
+    await run((builder) => results(builder).to('keyed'))
+    const matches = await matchesOf((builder) => [builder.stream('keyed', text)], 'second')
+    expect([matches, messages]).toEqual([COUNT, []])
+  })
+
+  test('is complete if both sides are its results', async () => {
+    const { matchesOf, messages } = await setUpBacklog()
+    const matches = await matchesOf((builder) => {
+      const all = results(builder)
+      return [all.repartition(), all.repartition()]
+    })
+    expect([matches, messages]).toEqual([COUNT, []])
+  })
+
+  test('is complete if a side only looks up the same table', async () => {
+    const { matchesOf, messages } = await setUpBacklog()
+    const matches = await matchesOf((builder) => {
+      const table = rows(builder)
+      results(builder, 'other', table)
+      return [builder.stream('a', text).leftJoin(table, String).repartition(text)]
+    })
+    expect([matches, messages]).toEqual([COUNT, []])
+  })
+
+  test('is rejected if the other side has passed another foreign-key join', async () => {
+    const { matchesOf, messages } = await setUpBacklog()
+    await matchesOf((builder) => [
+      results(builder).repartition(),
+      results(builder, 'b', builder.table('other', text)).repartition(),
+    ])
+    expect(messages).toEqual([expect.stringMatching(/backlog.*second application/)])
+  })
 })
 
 test.each(Object.keys(JOINS))('both remedies complete a join by %s', async (join) => {

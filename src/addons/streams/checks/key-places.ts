@@ -44,7 +44,11 @@ export class KeyPlaces {
   hasSuspects = false
   /** Set if a task has reported a suspect whose partner may have been forgotten. */
   needsHistory = false
-  /** True if the changelogs have a split key, so that it counts even if its task knows it. */
+  /**
+   * True if the changelogs have a split key, so that its next record counts even if its task knows
+   * it. Stored keys alone stop nothing, because releases up to 0.11.0 allowed copies of a key, of
+   * which compaction and retention can leave any subset.
+   */
   hasStoredSplits = false
   readonly #meeting: Meeting
   readonly #now: () => number
@@ -111,23 +115,6 @@ export class KeyPlaces {
 
   remove(id: string, { partition, side }: Location): void {
     this.#forget(id, (place) => place.partition === partition && place.side === side)
-  }
-
-  /**
-   * Finds the splits among the stored keys alone. The changelogs must have been read completely.
-   * Releases up to 0.11.0 allowed one key in all partitions, so such a key counts only with its
-   * next record.
-   */
-  judgeStored(): void {
-    if (!this.hasStoredSplits || this.#lacksKeys) return
-    for (const [id, all] of this.#places) {
-      const places = all.filter(({ isStored }) => isStored)
-      if (new Set(places.map(({ partition }) => partition)).size >= this.#partitionCount) continue
-      for (const place of places) {
-        const other = places.find((one) => place.times.some((ms) => this.#isSplit(place, ms, one)))
-        if (other !== undefined) this.#note(id, place, other)
-      }
-    }
   }
 
   get hasSplits(): boolean {

@@ -29,24 +29,22 @@ export interface SurveyedChangelog {
   readonly offsets: Map<number, number>
 }
 
-/** Adds the new entries of these partitions to `places`. Returns false if it has skipped any. */
+/** Adds the new entries of these partitions to `places`. */
 export async function surveyChangelog(
   client: Client,
   changelog: SurveyedChangelog,
   partitions: readonly number[],
   { places, signal }: { readonly places: KeyPlaces; readonly signal: AbortSignal },
-): Promise<boolean> {
+): Promise<void> {
   const { topic, offsets } = changelog
   const share = Math.ceil(SURVEY_RECORDS / partitions.length)
   const ends = await listOffsets(client, topic, partitions, LAST_STABLE)
   const from = new Map<number, number>()
-  let isComplete = true
   for (const [partition, end] of ends) {
     const next = offsets.get(partition) ?? 0
     if (next < end) from.set(partition, Math.max(next, end - share))
-    isComplete &&= end - next <= share
   }
-  if (from.size === 0) return true
+  if (from.size === 0) return
   const reset = () => 'earliest' as const
   const fetching = { partitionMaxBytes: SURVEY_FETCH_BYTES }
   const options = { codecs: new Codecs(), committed: true, from, reset, fetching }
@@ -56,7 +54,6 @@ export async function surveyChangelog(
   }
   signal.throwIfAborted()
   for (const [partition, end] of ends) offsets.set(partition, end)
-  return isComplete
 }
 
 function addEntry(places: KeyPlaces, changelog: SurveyedChangelog, record: ConsumedRecord): void {

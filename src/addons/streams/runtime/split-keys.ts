@@ -249,11 +249,8 @@ export class SplitKeys {
       for (const { offsets } of changelogs) offsets.clear()
     }
     try {
-      let isComplete = isHistory
       for (const changelog of changelogs)
-        if (!(await surveyChangelog(client, changelog, partitions, { places, signal })))
-          isComplete = false
-      if (isComplete) places.judgeStored()
+        await surveyChangelog(client, changelog, partitions, { places, signal })
     } catch {
       places.needsHistory ||= isHistory
     }
