@@ -1,7 +1,7 @@
 // Finds a stream-stream join whose sides cannot be processed in timestamp order. In a loop, tasks
-// read a repartition topic that depends on their own output, as in a foreign-key join. No task waits
-// for the records that are still in a loop, so a backlog of a side that bypasses the loop leaves the
-// join window before its partners arrive.
+// read a repartition topic that depends on their own output, as in a foreign-key join. No task
+// waits for the records that are still in a loop, so a backlog of a side that bypasses the loop
+// leaves the join window before its partners arrive.
 import { StreamsError } from '../errors.ts'
 import { downstreamOf, readersOf } from '../runtime/dependencies.ts'
 import type { SourceNode, SubTopology, Topology } from '../topology.ts'
