@@ -1,4 +1,5 @@
 // Computes a group's progress: its lag, and whether its members have started fetching.
+import { minOf } from '../../../base/arrays.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
@@ -20,6 +21,7 @@ import {
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import type { ConsumerPositions } from '../clients/consumer-positions.ts'
 import type { GroupMembers } from '../clients/group-members.ts'
+import type { RestartOffsets } from '../interceptor/restart-offsets.ts'
 import type { KafkaRecord } from '../records/record.ts'
 import type { SchemaDecoder } from '../schemas/schema-decoder.ts'
 import type { ShareReaders } from '../clients/share-readers.ts'
@@ -39,6 +41,8 @@ export interface PartitionLag extends TopicPartition, UnreadRange {
    * Whether a member has fetched up to the end of the partition. Always false for a share group.
    */
   readonly isFetched: boolean
+  /** The lowest offset that a member has fetched since the last reset. */
+  readonly firstFetched?: number | undefined
 }
 
 export interface GroupProgress {
@@ -55,6 +59,7 @@ export interface GroupProgress {
 interface SeenGroups {
   readonly members: GroupMembers
   readonly readers: ConsumerPositions
+  readonly restarts: RestartOffsets
   readonly shares: ShareReaders
 }
 
@@ -100,22 +105,10 @@ export async function progressOf(
       members.flatMap(({ clientId }) =>
         seen.members.candidatesOf(group, { clientId, topic, partition }),
       )
-    const byOffsets = offsetLags(topic, bounds, committed.get(topic), fetchesOf).map(
-      (partitionLag) => {
-        // A consumer at `latest` skips the seed's records, and may never commit in their partition.
-        const seeded = seen.readers.initialEndOf(partitionLag)
-        const fetches = fetchesOf(partitionLag.partition)
-        const hasSkipped =
-          partitionLag.committed === null &&
-          fetches.length > 0 &&
-          fetches.every(({ first, before }) => (before?.first ?? first) >= seeded)
-        const from =
-          hasSkipped && seeded <= partitionLag.end
-            ? Math.max(partitionLag.from, seeded)
-            : partitionLag.from
-        return { ...partitionLag, from, lag: partitionLag.end - from }
-      },
-    )
+    const byOffsets = offsetLags(topic, bounds, committed.get(topic), fetchesOf).map((one) => {
+      const from = Math.max(one.from, skippedBy(seen, group, one))
+      return { ...one, from, lag: one.end - from }
+    })
     return readableLags(source, bounds.metadata, byOffsets, precision)
   })
   return {
@@ -124,6 +117,16 @@ export async function progressOf(
     isAssigned: assignedTo(found).length > 0,
     unread: members.flatMap((member) => seen.members.unreadBy(member)),
   }
+}
+
+/** A consumer at `latest` skips the restored records, and may never commit in their partition. */
+function skippedBy({ readers, restarts }: SeenGroups, group: string, lag: PartitionLag): number {
+  if (lag.committed !== null) return 0
+  const { offset = 0, uncommitted } = restarts.savedOffsetOf(group, lag) ?? {}
+  const skipped = uncommitted === undefined ? readers.initialEndOf(lag) : offset - uncommitted.lag
+  // A consumer that has run since the set-up may not have restarted yet.
+  const first = lag.firstFetched ?? (uncommitted === undefined ? -1 : offset)
+  return first >= skipped && skipped <= lag.end ? skipped : 0
 }
 
 /** The group states during a rebalance. */
@@ -216,7 +219,10 @@ function offsetLags(
     const fetches = fetchesOf(partition)
     const readsAborted = fetches.length > 0 && fetches.every((fetch) => fetch.readsAborted)
     const isFetched = fetches.some((fetch) => fetch.from >= end)
-    return { topic, partition, committed, from, end, lag: end - from, readsAborted, isFetched }
+    const firsts = fetches.map(({ first, before }) => before?.first ?? first)
+    const firstFetched = firsts.length > 0 ? minOf(firsts) : undefined
+    const lag = end - from
+    return { topic, partition, committed, from, end, lag, readsAborted, isFetched, firstFetched }
   })
 }
 

@@ -68,6 +68,10 @@ export class RequestLog {
   #entries: Entry[] = []
   /** The real time at which each entry arrived. */
   #times: number[] = []
+  /** The requests of the set-ups that directly precede this test or set-up. */
+  #ofSetUp: readonly SeenRequest[] = []
+  /** The last request before a set-up that no reset precedes. */
+  #beforeSetUp: SeenRequest | undefined
   readonly #clock = systemClock()
 
   /** Records a request. Returns a callback for its response. */
@@ -99,13 +103,26 @@ export class RequestLog {
     return api === undefined ? kept : kept.filter((entry) => entry.api === api)
   }
 
+  /** Like `all`, but a block's first test also gets the requests of its set-ups. */
+  withSetUp(api?: ApiName): readonly SeenRequest[] {
+    const kept = [...this.#ofSetUp, ...this.#entries].slice(-MAX_REQUESTS)
+    return api === undefined ? kept : kept.filter((entry) => entry.api === api)
+  }
+
   /** Like `all`, with the time of each request in milliseconds since the epoch. */
   timed(): readonly (SeenRequest & { readonly time: number })[] {
     const times = this.#times.slice(-MAX_REQUESTS)
     return this.all().map((entry, i) => ({ ...entry, time: times[i]! }))
   }
 
-  clear(): void {
+  /** Notes a set-up that follows a test without a reset. */
+  setUpStarts(): void {
+    this.#beforeSetUp = this.withSetUp().at(-1)
+  }
+
+  clear(endsSetUp: boolean): void {
+    const all = endsSetUp ? this.withSetUp() : []
+    this.#ofSetUp = all.slice(all.findLastIndex((one) => one === this.#beforeSetUp) + 1)
     this.isWhole = false
     this.#entries = []
     this.#times = []

@@ -45,6 +45,30 @@ export async function saveOffsets(
   return offsets.flat()
 }
 
+/** The saved offsets whose group has committed since they were saved. */
+export class LateCommits {
+  readonly #updated = new WeakMap<GroupOffset, GroupOffset>()
+
+  applyTo(saved: GroupOffset): GroupOffset {
+    return this.#updated.get(saved) ?? saved
+  }
+
+  /** Reads the groups' commits. Call it before they are removed. */
+  async collect(client: Client, offsets: readonly GroupOffset[]): Promise<void> {
+    const open = offsets.filter((one) => this.applyTo(one).uncommitted !== undefined)
+    for (const [group, ofGroup] of Map.groupBy(open, (one) => one.group)) {
+      const commits = await committedOffsetsAndMetadata(client, group)
+      for (const saved of new Set(ofGroup)) {
+        const { offset = -1, metadata = '' } = commits.get(saved.topic)?.get(saved.partition) ?? {}
+        const lag = saved.offset - offset
+        if (offset < 0 || lag >= this.applyTo(saved).uncommitted!.lag) continue
+        const uncommitted = lag > 0 ? { lag, hasCommit: true } : undefined
+        this.#updated.set(saved, { ...saved, metadata, uncommitted })
+      }
+    }
+  }
+}
+
 /** Call it after the logs have been restored. */
 export async function restoreOffsets(
   started: StartedCluster,
@@ -52,9 +76,11 @@ export async function restoreOffsets(
   offsets: readonly GroupOffset[],
 ): Promise<void> {
   const byShareGroup = new Map<string, Map<string, Map<number, number>>>()
-  for (const { isSharing, ...one } of offsets) {
+  for (const { isSharing, uncommitted, ...one } of offsets) {
     if (!isSharing) {
-      for (const { groups } of runningInternals(started)) groups.restoreOffset(one)
+      if (uncommitted?.hasCommit === false) continue
+      const commit = { ...one, offset: Math.max(0, one.offset - (uncommitted?.lag ?? 0)) }
+      for (const { groups } of runningInternals(started)) groups.restoreOffset(commit)
       continue
     }
     const topics = byShareGroup.get(one.group) ?? new Map<string, Map<number, number>>()
@@ -70,7 +96,7 @@ export async function restoreOffsets(
   }
 }
 
-/** A running consumer has processed the records that it has fetched, even if it commits later. */
+/** A running consumer restarts after the records that it has fetched, with or without a commit. */
 async function positionsOf(source: LagSource, group: string): Promise<GroupOffset[]> {
   const committed = await committedOffsetsAndMetadata(source.client, group)
   const lags = (await progressOf(source, group, 'upper bound'))?.lags ?? []
@@ -80,10 +106,15 @@ async function positionsOf(source: LagSource, group: string): Promise<GroupOffse
     }),
   )
   const fetched = lags
-    .filter(({ isFetched, end }) => isFetched && end > 0)
-    .map(({ topic, partition, end: offset }) => {
+    .filter(({ isFetched, end, committed: offset }) => isFetched && end > (offset ?? 0))
+    .map((one) => {
+      const { topic, partition, end: offset, firstFetched = 0 } = one
       const metadata = committed.get(topic)?.get(partition)?.metadata ?? ''
-      return { group, topic, partition, offset, metadata, isSharing: false }
+      // After a reset, the consumer's first fetch is not where it once began.
+      const hasRestarted = source.seen.restarts.savedOffsetOf(group, one) !== undefined
+      const lag = offset - (one.committed ?? (hasRestarted ? one.from : firstFetched))
+      const uncommitted = { lag, hasCommit: one.committed !== null }
+      return { group, topic, partition, offset, metadata, isSharing: false, uncommitted }
     })
   // A later entry replaces an earlier one.
   return [...positions.filter(({ offset }) => offset >= 0), ...fetched]
