@@ -1,12 +1,18 @@
 // The control port's routes that create and declare topics.
+import { checkDeclaration, checkTopics, rejectValue } from '../arguments/arguments.ts'
 import { fixtureOf } from '../fixture/fixture.ts'
-import type { TopicDeclarations } from '../reset/declared-topics.ts'
 import { fields, textIn } from './request-fields.ts'
 import { count, object, type Route, scope, text, topicDeclarations } from './route.ts'
 
 const keepRecords = {
   type: 'boolean',
   description: 'Make each reset restore the records that POST /declared-topics/current found',
+}
+
+const emptied = {
+  type: 'array',
+  items: text,
+  description: "The topics whose present records a test runner's running set-up does not keep",
 }
 
 export const topicRoutes: readonly Route[] = [
@@ -29,10 +35,14 @@ export const topicRoutes: readonly Route[] = [
     summary:
       'Declare the topics that a reset empties instead of deleting, and create any that are ' +
       'missing. Each call replaces the previous list',
-    body: object({ topics: topicDeclarations, keepRecords }, ['topics']),
+    body: object({ topics: topicDeclarations, keepRecords, emptied }, ['topics']),
     run: (kafka, { body }) => {
-      const { topics, ...options } = fields(body, ['topics', 'keepRecords'])
-      return kafka.declareTopics((topics ?? null) as TopicDeclarations, options)
+      const given = fields(body, ['topics', 'keepRecords', 'emptied'])
+      const { topics, emptied: list = [], ...options } = given
+      checkDeclaration(options)
+      if (!Array.isArray(list)) rejectValue('emptied', list, 'a list of names')
+      const names = (list as unknown[]).map((one) => textIn(one, 'topic'))
+      return fixtureOf(kafka).declareTopics(checkTopics(topics ?? null), options, names)
     },
   },
   {

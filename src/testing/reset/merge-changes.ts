@@ -10,6 +10,14 @@ import type { SavedState, SavedTopic } from './saved-state.ts'
 
 type Merge<Value> = (base: Value, from: Value, to: Value) => Value
 
+type Position = TopicPartition & { readonly offset: number }
+
+/** The end offsets of a topic's partitions at one moment. */
+export interface TopicEnds {
+  readonly id: SavedTopic['id']
+  readonly ends: ReadonlyMap<number, number>
+}
+
 const EMPTY_LOG: SavedLog = { start: 0, end: 0, batches: [] }
 
 export const changedDisruptions: Merge<Disruptions> = (base, from, to) => ({
@@ -35,12 +43,7 @@ export const changedState: Merge<SavedState> = (base, from, to) => {
   const topics = changedMap(base.topics, from.topics, to.topics, (topic, name) =>
     changedTopic(base.topics.get(name), from.topics.get(name), topic),
   )
-  /** The new records end the log, in `to` as in the result. */
-  const moved = <Position extends TopicPartition & { readonly offset: number }>(one: Position) => {
-    const endIn = (all: SavedState['topics']) =>
-      all.get(one.topic)?.logs.get(one.partition)?.end ?? 0
-    return { ...one, offset: Math.max(0, one.offset + endIn(topics) - endIn(to.topics)) }
-  }
+  const moved = <One extends Position>(one: One) => movedPosition(one, to.topics, topics)
   const offsets = changedMap(base.offsets, from.offsets, to.offsets, moved)
   return {
     topics,
@@ -48,6 +51,38 @@ export const changedState: Merge<SavedState> = (base, from, to) => {
     readers: changedMap(base.readers, from.readers, to.readers, moved),
     schemas: changedMap(base.schemas, from.schemas, to.schemas),
   }
+}
+
+/** Drops the records before these ends. The later records then start at offset 0. */
+export function withoutRecords(
+  state: SavedState,
+  dropped: ReadonlyMap<string, TopicEnds>,
+): SavedState {
+  const topics = new Map(state.topics)
+  for (const [name, { id, ends }] of dropped) {
+    const topic = topics.get(name)
+    if (topic?.id !== id) continue
+    const logs = Array.from(topic.logs, ([partition, log]) => {
+      const end = ends.get(partition) ?? 0
+      const later = changedLog(EMPTY_LOG, { ...EMPTY_LOG, end }, log)
+      return [partition, { ...later, start: Math.max(0, log.start - end) }] as const
+    })
+    topics.set(name, { ...topic, logs: new Map(logs.filter(([, { end }]) => end > 0)) })
+  }
+  const moved = <One extends Position>(all: ReadonlyMap<string, One>) =>
+    new Map(Array.from(all, ([key, one]) => [key, movedPosition(one, state.topics, topics)]))
+  return { ...state, topics, offsets: moved(state.offsets), readers: moved(state.readers) }
+}
+
+/** Keeps a position's distance from the end of its log. */
+function movedPosition<One extends Position>(
+  one: One,
+  before: SavedState['topics'],
+  after: SavedState['topics'],
+): One {
+  const endIn = (topics: SavedState['topics']) =>
+    topics.get(one.topic)?.logs.get(one.partition)?.end ?? 0
+  return { ...one, offset: Math.max(0, one.offset + endIn(after) - endIn(before)) }
 }
 
 function changedTopic(

@@ -7,7 +7,13 @@
 import { usageFailure } from '../../../base/start-failure.ts'
 import { type Baseline, EMPTY_BASELINE, savedStateOf, type Snapshot } from './baseline.ts'
 import type { TopicDeclarations } from './declared-topics.ts'
-import { changedDisruptions, changedSettings, changedState } from './merge-changes.ts'
+import {
+  changedDisruptions,
+  changedSettings,
+  changedState,
+  type TopicEnds,
+  withoutRecords,
+} from './merge-changes.ts'
 import type { Runner } from './runner-terms.ts'
 import type { SavedState } from './saved-state.ts'
 
@@ -29,6 +35,8 @@ interface RunningSetUp {
   readonly scope: string
   /** Present if the cluster had more than the scope's baseline when the set-up began. */
   from?: Snapshot
+  /** By topic, the records that `declareTopics()` has dropped from the set-up. */
+  dropped?: Map<string, TopicEnds> | undefined
 }
 
 const MAX_SCOPES = 1000
@@ -84,8 +92,12 @@ export class Scopes {
   }
 
   /** Keeps what the running set-up has left. */
-  endSetUp(to: Snapshot, declared: TopicDeclarations): void {
-    const { scope, from } = this.#running!
+  endSetUp(end: Snapshot, declared: TopicDeclarations): void {
+    const { scope, from: start, dropped = new Map<string, TopicEnds>() } = this.#running!
+    const to = { ...end, state: end.state && withoutRecords(end.state, dropped) }
+    // A topic that is new to a set-up replaces the topic of every baseline.
+    const topics = new Map([...(start?.state?.topics ?? [])].filter(([name]) => !dropped.has(name)))
+    const from = start && { ...start, state: start.state && { ...start.state, topics } }
     this.#running = undefined
     const isSaved = this.#saving.has(scope)
     const scopes = this.#withNarrower(scope)
@@ -104,6 +116,8 @@ export class Scopes {
 
   /** Forgets the scopes that have ended. Call `endSetUp` first, if the step ends one. */
   enter({ runner, scopes, setUp, isParallel }: Step): void {
+    // After a set-up's own reset, offsets repeat.
+    if (this.#running !== undefined) this.#running.dropped = undefined
     if (scopes === undefined) return this.#leaveStartup()
     const keepsOthers = isParallel === true && scopes[0] === this.#named[0]
     const path = runner === undefined ? scopes : [NO_SCOPE, STARTUP, ...scopes]
@@ -150,6 +164,12 @@ export class Scopes {
   /** Makes only the later changes count as the running set-up. */
   setUpBeginsFrom(from: Snapshot): void {
     if (this.#running !== undefined) this.#running.from = from
+  }
+
+  /** Leaves these records out of the running set-up. */
+  dropRecords(ends: ReadonlyMap<string, TopicEnds>): void {
+    if (this.#running !== undefined)
+      this.#running.dropped = new Map([...(this.#running.dropped ?? []), ...ends])
   }
 
   /** Notes the state that a reset to the present baseline has produced. */

@@ -7,6 +7,7 @@ import { describeTopicConfigs } from '../../client/admin/configs.ts'
 import type { TopicDeclaration } from '../arguments/start-options.ts'
 import { isInternalTopic } from '../../broker/handlers/metadata/internal-topics.ts'
 import { runningInternals, type StartedCluster } from '../brokers/started.ts'
+import type { TopicEnds } from './merge-changes.ts'
 
 export async function topicsOf({
   instruments,
@@ -38,6 +39,19 @@ export async function topicsOf({
   } finally {
     await client.close()
   }
+}
+
+/** Returns the end offsets of the topics that have open partitions. */
+export function topicEnds(started: StartedCluster): Map<string, TopicEnds> {
+  const topics = new Map<string, TopicEnds & { readonly ends: Map<number, number> }>()
+  for (const { partitions } of runningInternals(started)) {
+    for (const { topic, topicId: id, index, leads, log } of partitions.opened()) {
+      if (!leads) continue
+      const ends = topics.get(topic)?.ends ?? new Map<number, number>()
+      topics.set(topic, { id, ends: ends.set(index, log.logEndOffset) })
+    }
+  }
+  return topics
 }
 
 /** Returns the sorted names of the topics that any running broker knows, except internal ones. */

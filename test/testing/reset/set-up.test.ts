@@ -227,6 +227,23 @@ test('declareCurrentTopics() empties the topics of the set-up', async () => {
   await run(async () => expect(await contents('prices')).toEqual([]))
 })
 
+test('declareTopics() drops the earlier records of its topics from a set-up', async () => {
+  const { kafka, run, consume, contents } = await suite(TOPICS)
+  const handled = await consume('billing')
+  for (const topic of ['orders', 'invoices', 'events']) await kafka.produce(topic, 'before')
+  await kafka.declareTopics({ orders: 1, events: 1 })
+  await kafka.produce('orders', 'after')
+  for (const value of ['a', 'b']) {
+    await run(async () => {
+      const all = await Promise.all(['orders', 'invoices', 'events'].map(contents))
+      expect(all).toEqual([['0:after'], ['0:before'], []])
+      await kafka.produce('orders', value)
+      await kafka.waitForNoLag('billing', PATIENT)
+    })
+  }
+  expect(handled).toEqual(['before', 'after', 'a', 'b'])
+})
+
 test("an inner set-up does not end the redelivery of an outer one's kept records", async () => {
   const { kafka, fixture, consume } = await suite(TOPICS)
   await kafka.produce('orders', 'kept')
