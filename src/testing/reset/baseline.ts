@@ -1,4 +1,4 @@
-// The state to which a reset returns, and which of its sources wins.
+// The state to which a reset returns.
 import { isDeepStrictEqual } from 'node:util'
 import type { ClusterSettings } from '../../broker/controller/restore.ts'
 import { matchesDeclaration, type TopicDeclarations } from './declared-topics.ts'
@@ -6,15 +6,24 @@ import { type Disruptions, NO_DISRUPTIONS } from './disruptions.ts'
 import type { SavedLogs } from './saved-logs.ts'
 import type { SavedState, SavedTopic } from './saved-state.ts'
 
+/** The data that a program has chosen. `keptLogs` is from `declareCurrentTopics()`. */
+type ChosenData =
+  /** The declared topics and the seed. */
+  | { readonly kind: 'declared'; readonly keptLogs: SavedLogs }
+  /** From `saveState()`. */
+  | { readonly kind: 'saved'; readonly state: SavedState; readonly keptLogs: SavedLogs }
+
+/** The data at the end of a set-up. */
+interface SetUpData {
+  readonly kind: 'set-up'
+  readonly state: SavedState
+  readonly declared: TopicDeclarations
+  /** Applies again after `declareCurrentTopics()`. */
+  readonly replaced: ChosenData
+}
+
 export interface Baseline {
-  /** The state and the declarations at the end of a set-up. It replaces the next two fields. */
-  readonly automatic?:
-    | { readonly state: SavedState; readonly declared: TopicDeclarations }
-    | undefined
-  /** From `saveState()`. Without a state, a reset applies the seed. */
-  readonly saved?: SavedState | undefined
-  /** From `declareCurrentTopics({ keepRecords: true })`. */
-  readonly keptLogs: SavedLogs
+  readonly data: ChosenData | SetUpData
   /** Without them, a reset removes the quotas and leaves the other settings. */
   readonly settings?: ClusterSettings | undefined
   readonly disruptions: Disruptions
@@ -35,17 +44,30 @@ export interface ClusterCopy {
   readonly settings: ClusterSettings
 }
 
-export const EMPTY_BASELINE: Baseline = { keptLogs: new Map(), disruptions: NO_DISRUPTIONS }
+export const EMPTY_BASELINE: Baseline = {
+  data: { kind: 'declared', keptLogs: new Map() },
+  disruptions: NO_DISRUPTIONS,
+}
+
+export function baselineOf({ state, settings }: ClusterCopy): Baseline {
+  return { ...EMPTY_BASELINE, data: { kind: 'saved', state, keptLogs: new Map() }, settings }
+}
+
+export function chosenDataOf({ data }: Baseline): ChosenData {
+  return data.kind === 'set-up' ? data.replaced : data
+}
 
 /** Returns the state that replaces the seed. A later declaration wins over a set-up's topic. */
 export function savedStateOf(
-  { automatic, saved }: Baseline,
+  { data }: Baseline,
   declared: TopicDeclarations,
 ): SavedState | undefined {
-  if (automatic === undefined) return saved
-  const { state } = automatic
+  if (data.kind === 'declared') return undefined
+  const { state } = data
+  if (data.kind === 'saved') return state
   const isCurrent = ([name, { layout, logs }]: readonly [string, SavedTopic]): boolean => {
-    const [before, now] = [automatic.declared, declared].map((all) => declarationIn(all, name))
+    const before = declarationIn(data.declared, name)
+    const now = declarationIn(declared, name)
     if (now !== undefined)
       return isDeepStrictEqual(before, now) || matchesDeclaration(layout, name, now)
     // The topic was there only for a test that had declared it.
@@ -58,17 +80,28 @@ export function savedStateOf(
 }
 
 /** Returns the records that a reset writes, by topic. */
-export function logsOf(baseline: Baseline, state: SavedState | undefined): SavedLogs {
+export function logsOf({ data }: Baseline, state: SavedState | undefined): SavedLogs {
   const saved = Array.from(state?.topics ?? [], ([name, { logs }]) => [name, logs] as const)
-  return new Map([...saved, ...(baseline.automatic === undefined ? baseline.keptLogs : [])])
+  return new Map([...saved, ...(data.kind === 'set-up' ? [] : data.keptLogs)])
 }
 
 /** Forgets the kept records of the other topics. */
 export function withKeptLogs(baseline: Baseline, isKept: (topic: string) => boolean): Baseline {
-  const kept = [...baseline.keptLogs].filter(([topic]) => isKept(topic))
-  return kept.length === baseline.keptLogs.size
-    ? baseline
-    : { ...baseline, keptLogs: new Map(kept) }
+  const chosen = chosenDataOf(baseline)
+  const keptLogs = new Map([...chosen.keptLogs].filter(([topic]) => isKept(topic)))
+  if (keptLogs.size === chosen.keptLogs.size) return baseline
+  return withChosenData(baseline, { ...chosen, keptLogs })
+}
+
+/** Undoes `saveState()`. */
+export function withoutSavedState(baseline: Baseline): Baseline {
+  const { keptLogs } = chosenDataOf(baseline)
+  return { ...withChosenData(baseline, { kind: 'declared', keptLogs }), settings: undefined }
+}
+
+function withChosenData(baseline: Baseline, chosen: ChosenData): Baseline {
+  const { data } = baseline
+  return { ...baseline, data: data.kind === 'set-up' ? { ...data, replaced: chosen } : chosen }
 }
 
 function declarationIn(

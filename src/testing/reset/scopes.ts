@@ -5,7 +5,15 @@
 // baseline of its scope. A scope without a baseline has that of the scope around it, and a scope
 // that is no longer named is forgotten, so failed hooks, skipped tests and retries need no care.
 import { usageFailure } from '../../../base/start-failure.ts'
-import { type Baseline, EMPTY_BASELINE, savedStateOf, type Snapshot } from './baseline.ts'
+import {
+  type Baseline,
+  baselineOf,
+  chosenDataOf,
+  type ClusterCopy,
+  EMPTY_BASELINE,
+  savedStateOf,
+  type Snapshot,
+} from './baseline.ts'
 import type { TopicDeclarations } from './declared-topics.ts'
 import {
   changedDisruptions,
@@ -15,6 +23,7 @@ import {
   withoutRecords,
 } from './merge-changes.ts'
 import type { Runner } from './runner-terms.ts'
+import type { SavedLogs } from './saved-logs.ts'
 import type { SavedState } from './saved-state.ts'
 
 /** The test or set-up that follows a reset. A program's own reset has none of these fields. */
@@ -28,40 +37,40 @@ export interface Step {
   readonly isParallel?: boolean | undefined
 }
 
-/** The call with which a set-up has said what resets restore. */
-type Choice = 'saveState' | 'declareCurrentTopics'
+interface Scope {
+  /** Without one, the scope has the baseline of the scope around it. */
+  baseline?: Baseline
+  /** Whether its set-up has called `saveState()`. */
+  hasSaved?: true
+  /** Whether `declareCurrentTopics()` holds for it, and for the scopes inside. */
+  hasDeclared?: true
+}
 
 interface RunningSetUp {
-  readonly scope: string
+  readonly scope: Scope
   /** Present if the cluster had more than the scope's baseline when the set-up began. */
   from?: Snapshot
   /** By topic, the records that `declareTopics()` has dropped from the set-up. */
-  dropped?: Map<string, TopicEnds> | undefined
+  readonly dropped: Map<string, TopicEnds>
 }
 
 const MAX_SCOPES = 1000
-/** Has the states that are saved while no scope is open. */
-const NO_SCOPE = '\0'
-/** Has whatever preceded the runner, such as a script that `samsa run` has started. */
-const STARTUP = '\0startup'
 
 export class Scopes {
-  readonly #baselines = new Map<string, Baseline>()
-  /** The scopes whose set-up has called `saveState()`. */
-  readonly #saving = new Set<string>()
-  /** The scopes with a call of `declareCurrentTopics()`, which also holds for those inside. */
-  readonly #declaring = new Set<string>()
+  /** Has the states that are saved while no scope is open. */
+  #program: Scope = {}
+  /** Has whatever preceded the runner, such as a script that `samsa run` has started. */
+  readonly #startup: Scope = {}
+  readonly #byName = new Map<string, Scope>()
+  /** The scopes that the last step has named. Only a runner's inherit from the two above. */
+  #open: { names: readonly string[]; hasRunner: boolean } = { names: [], hasRunner: false }
+  #running: RunningSetUp | undefined
   /** The result of each baseline that has no saved state, but declared topics and a seed. */
   readonly #results = new WeakMap<Baseline, SavedState>()
-  /** The scopes that the last step has named. */
-  #named: readonly string[] = []
-  /** The same, after the scopes from which they inherit. */
-  #path: readonly string[] = [NO_SCOPE]
-  #running: RunningSetUp | undefined
 
   /** The state to which a reset returns now. */
   get baseline(): Baseline {
-    return this.#baselineOf(this.#path.at(-1)!)
+    return this.#baselineOf(this.#path().at(-1)!)
   }
 
   get isSettingUp(): boolean {
@@ -71,85 +80,76 @@ export class Scopes {
   /** `isForTests` is false for a broker that outlives the tests, whose data is no set-up. */
   brokersStarted(isForTests: boolean): void {
     // A test may stop and start its fixture.
-    if (this.#named.length > 0) return
-    this.#baselines.set(NO_SCOPE, { ...EMPTY_BASELINE, keptLogs: this.baseline.keptLogs })
-    this.#running = isForTests ? { scope: STARTUP } : undefined
+    if (this.#open.names.length > 0) return
+    const { keptLogs } = chosenDataOf(this.baseline)
+    this.#program = { baseline: { ...EMPTY_BASELINE, data: { kind: 'declared', keptLogs } } }
+    this.#running = isForTests ? { scope: this.#startup, dropped: new Map() } : undefined
   }
 
   /** Whether a set-up ends with this step, and its scope stays open. */
   endsSetUp({ runner, scopes }: Step): boolean {
     const scope = this.#running?.scope
     if (scope === undefined || runner === undefined || scopes === undefined) return false
-    return scope === STARTUP || scopes.includes(scope)
+    return scope === this.#startup || scopes.some((name) => this.#byName.get(name) === scope)
   }
 
   /** Whether no call of the user has said which topics and records of the set-up resets restore. */
   get needsState(): boolean {
     const scope = this.#running?.scope
-    if (scope === undefined || this.#saving.has(scope)) return false
-    const enclosing = this.#path.slice(0, this.#path.indexOf(scope) + 1)
-    return !enclosing.some((one) => this.#declaring.has(one))
+    if (scope === undefined || scope.hasSaved) return false
+    return !this.#withEnclosing(scope).some(({ hasDeclared }) => hasDeclared)
   }
 
   /** Keeps what the running set-up has left. */
   endSetUp(end: Snapshot, declared: TopicDeclarations): void {
-    const { scope, from: start, dropped = new Map<string, TopicEnds>() } = this.#running!
+    const { scope, from: start, dropped } = this.#running!
+    this.#running = undefined
     const to = { ...end, state: end.state && withoutRecords(end.state, dropped) }
     // A topic that is new to a set-up replaces the topic of every baseline.
     const topics = new Map([...(start?.state?.topics ?? [])].filter(([name]) => !dropped.has(name)))
     const from = start && { ...start, state: start.state && { ...start.state, topics } }
-    this.#running = undefined
-    const isSaved = this.#saving.has(scope)
-    const scopes = this.#withNarrower(scope)
-    for (const [one, base] of scopes.map((each) => [each, this.#baselineOf(each)] as const)) {
+    this.#changeWithNarrower(scope, (base, one) => {
       const left = from === undefined ? to : this.#withChanges(base, from, to, declared)
-      const isDeclared = one !== scope && base.automatic === undefined && !base.saved
-      this.#baselines.set(one, {
-        ...base,
+      const state = one !== scope && base.data.kind === 'declared' ? undefined : left.state
+      return {
+        data: state ? { kind: 'set-up', state, declared, replaced: chosenDataOf(base) } : base.data,
+        settings: scope.hasSaved ? base.settings : left.settings,
         disruptions: left.disruptions,
         failure: to.failure ?? base.failure,
-        ...(!isSaved && { settings: left.settings }),
-        ...(left.state && !isDeclared && { automatic: { state: left.state, declared } }),
-      })
-    }
+      }
+    })
   }
 
   /** Forgets the scopes that have ended. Call `endSetUp` first, if the step ends one. */
-  enter({ runner, scopes, setUp, isParallel }: Step): void {
+  enter({ runner, scopes: names, setUp, isParallel }: Step): void {
     // After a set-up's own reset, offsets repeat.
-    if (this.#running !== undefined) this.#running.dropped = undefined
-    if (scopes === undefined) return this.#leaveStartup()
-    const keepsOthers = isParallel === true && scopes[0] === this.#named[0]
-    const path = runner === undefined ? scopes : [NO_SCOPE, STARTUP, ...scopes]
-    const open = new Set([
-      NO_SCOPE,
-      STARTUP,
-      ...path,
-      ...(keepsOthers ? this.#baselines.keys() : []),
-    ])
+    this.#running?.dropped.clear()
+    if (names === undefined) return this.#leaveStartup()
+    const keepsOthers = isParallel === true && names[0] === this.#open.names[0]
+    const others = [...this.#byName].filter(([, { baseline }]) => keepsOthers && baseline)
+    const open = new Set([...names, ...others.map(([name]) => name)])
     if (open.size > MAX_SCOPES)
       throw usageFailure(`More than ${MAX_SCOPES} scopes are open. End one with DELETE /scopes.`)
-    for (const scope of [...this.#baselines.keys(), ...this.#saving])
-      if (!open.has(scope)) this.#forget(scope)
-    this.#named = scopes
-    this.#path = scopes.length === 0 ? [NO_SCOPE] : path
-    this.#running = setUp === undefined ? undefined : { scope: setUp }
+    for (const name of this.#byName.keys()) if (!open.has(name)) this.#byName.delete(name)
+    this.#open = { names, hasRunner: runner !== undefined }
+    this.#running =
+      setUp === undefined ? undefined : { scope: this.#named(setUp), dropped: new Map() }
   }
 
   /** Ends a scope and those inside it. */
-  leave(scope: string): void {
-    const index = this.#named.indexOf(scope)
-    const ended = index < 0 ? [scope] : this.#named.slice(index)
-    for (const one of ended) this.#forget(one)
-    if (index < 0) return
-    if (ended.includes(this.#running?.scope ?? NO_SCOPE)) this.#running = undefined
-    this.#named = this.#named.slice(0, index)
-    this.#path = index === 0 ? [NO_SCOPE] : this.#path.slice(0, -ended.length)
+  leave(name: string): void {
+    const { names } = this.#open
+    const index = names.indexOf(name)
+    for (const ended of index < 0 ? [name] : names.slice(index)) {
+      if (this.#running?.scope === this.#byName.get(ended)) this.#running = undefined
+      this.#byName.delete(ended)
+    }
+    if (index >= 0) this.#open.names = names.slice(0, index)
   }
 
   /** Ends the scopes that are not among these. */
   leaveOthers(open: readonly string[]): void {
-    const outermost = this.#named.find((scope) => !open.includes(scope))
+    const outermost = this.#open.names.find((name) => !open.includes(name))
     if (outermost !== undefined) this.leave(outermost)
   }
 
@@ -168,8 +168,7 @@ export class Scopes {
 
   /** Leaves these records out of the running set-up. */
   dropRecords(ends: ReadonlyMap<string, TopicEnds>): void {
-    if (this.#running !== undefined)
-      this.#running.dropped = new Map([...(this.#running.dropped ?? []), ...ends])
+    for (const [topic, end] of ends) this.#running?.dropped.set(topic, end)
   }
 
   /** Notes the state that a reset to the present baseline has produced. */
@@ -177,51 +176,83 @@ export class Scopes {
     this.#results.set(this.baseline, state)
   }
 
-  /** Applies a user's call to a scope. Default: the running set-up's, or else the outermost. */
-  choose(choice: Choice, change: (old: Baseline) => Baseline, scope?: string): void {
-    this.change(change, scope)
-    const running = this.#running?.scope
-    const named = scope ?? running ?? this.#named[0]
-    if (choice === 'declareCurrentTopics' && named !== undefined) this.#declaring.add(named)
-    if (choice === 'saveState' && running !== undefined) this.#saving.add(running)
+  /** Makes a copy the baseline of a scope, in place of what the running set-up leaves. */
+  saveState(copy: ClusterCopy, name?: string): void {
+    this.change(({ disruptions }) => ({ ...baselineOf(copy), disruptions }), name)
+    if (this.#running !== undefined) this.#running.scope.hasSaved = true
   }
 
-  /** Changes the baseline of a scope, as in `choose`, and those of the scopes inside it. */
-  change(change: (old: Baseline) => Baseline, given?: string): void {
+  /** Makes a scope return to the declared topics, in place of what its set-ups leave. */
+  declareCurrentTopics(keptLogs: SavedLogs | undefined, name?: string): void {
+    this.change(
+      (old) => ({ ...old, data: { ...chosenDataOf(old), ...(keptLogs && { keptLogs }) } }),
+      name,
+    )
+    const scope = this.#target(name)
+    if (scope !== this.#program) scope.hasDeclared = true
+  }
+
+  /**
+   * Changes the baseline of a scope, and those of the scopes inside it. The default is the scope of
+   * the running set-up, or else the outermost.
+   */
+  change(change: (old: Baseline) => Baseline, name?: string): void {
     this.#leaveStartup()
-    const scope = given ?? this.#running?.scope ?? this.#named[0] ?? NO_SCOPE
-    const scopes = this.#withNarrower(scope)
-    const changed = scopes.map((one) => change(this.#baselineOf(one)))
-    for (const [index, one] of scopes.entries()) this.#baselines.set(one, changed[index]!)
+    this.#changeWithNarrower(this.#target(name), change)
   }
 
   /** Changes every baseline. */
   changeAll(change: (old: Baseline) => Baseline): void {
-    for (const [scope, baseline] of this.#baselines) this.#baselines.set(scope, change(baseline))
+    for (const scope of [this.#program, this.#startup, ...this.#byName.values()])
+      scope.baseline &&= change(scope.baseline)
+  }
+
+  #changeWithNarrower(scope: Scope, change: (old: Baseline, scope: Scope) => Baseline): void {
+    for (const one of this.#withNarrower(scope)) one.baseline = change(this.#baselineOf(one), one)
   }
 
   /** A program that resets the broker or saves its state before any runner manages it itself. */
   #leaveStartup(): void {
-    if (this.#running?.scope === STARTUP) this.#running = undefined
+    if (this.#running?.scope === this.#startup) this.#running = undefined
   }
 
-  #forget(scope: string): void {
-    this.#baselines.delete(scope)
-    this.#saving.delete(scope)
-    this.#declaring.delete(scope)
+  #target(name: string | undefined): Scope {
+    if (name !== undefined) return this.#named(name)
+    const [outermost] = this.#open.names
+    return (
+      this.#running?.scope ?? (outermost === undefined ? this.#program : this.#named(outermost))
+    )
   }
 
-  #baselineOf(scope: string): Baseline {
-    const enclosing = this.#path.slice(0, this.#path.indexOf(scope) + 1)
-    const owner = [...enclosing, scope].findLast((one) => this.#baselines.has(one))
-    return owner === undefined ? EMPTY_BASELINE : this.#baselines.get(owner)!
+  #named(name: string): Scope {
+    if (!this.#byName.has(name)) this.#byName.set(name, {})
+    return this.#byName.get(name)!
+  }
+
+  /** Returns the open scopes, outermost first. */
+  #path(): Scope[] {
+    const { names, hasRunner } = this.#open
+    if (names.length === 0) return [this.#program]
+    const named = names.map((name) => this.#named(name))
+    return hasRunner ? [this.#program, this.#startup, ...named] : named
+  }
+
+  #baselineOf(scope: Scope): Baseline {
+    return (
+      this.#withEnclosing(scope).findLast(({ baseline }) => baseline)?.baseline ?? EMPTY_BASELINE
+    )
+  }
+
+  #withEnclosing(scope: Scope): Scope[] {
+    const path = this.#path()
+    return path.includes(scope) ? path.slice(0, path.indexOf(scope) + 1) : [scope]
   }
 
   /** Returns the scope, and the open scopes inside it that have a baseline of their own. */
-  #withNarrower(scope: string): string[] {
-    const index = this.#path.indexOf(scope)
-    const narrower = index < 0 ? [] : this.#path.slice(index + 1)
-    return [scope, ...narrower.filter((one) => this.#baselines.has(one))]
+  #withNarrower(scope: Scope): Scope[] {
+    const path = this.#path()
+    const narrower = path.includes(scope) ? path.slice(path.indexOf(scope) + 1) : []
+    return [scope, ...narrower.filter(({ baseline }) => baseline !== undefined)]
   }
 
   #withChanges(
