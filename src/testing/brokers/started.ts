@@ -56,6 +56,21 @@ export function withMqttReset<Result>(
   })
 }
 
+/** Makes the clients' requests wait until `run` has ended. */
+export function whileFrozen<Result>(
+  started: StartedCluster,
+  run: () => Promise<Result>,
+): Promise<Result> {
+  return started.instruments.traffic.gate.whileClosed(run, hasOtherNodes(started))
+}
+
+/** Whether `samsa start --control-port` runs one node of a cluster, whose topics are recreated. */
+export function hasOtherNodes(started: StartedCluster): boolean {
+  if (started.nodes !== undefined || started.single !== undefined) return false
+  const { metadata } = runningInternals(started)[0]!
+  return !metadata.isActive() || metadata.image().brokers.size > 1
+}
+
 export function runningBrokers({
   broker,
   nodes,

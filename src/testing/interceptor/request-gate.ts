@@ -6,19 +6,20 @@ import { isNodeClient } from '../../telemetry/own-clients.ts'
 
 export class RequestGate {
   /** Whether nodes of the cluster run in other processes. A reset needs their requests. */
-  hasOtherNodes = false
+  #hasOtherNodes = false
   /** A connection starts one request at a time, so it has at most one entry. */
   #waiting: (() => void)[] | undefined
 
   /** Heartbeats never wait, so that a large seed does not end the members' sessions. */
   waitingList(clientId: string | null, apiKey: number): (() => void)[] | undefined {
-    if (this.#waiting === undefined || (this.hasOtherNodes && isNodeClient(clientId)))
+    if (this.#waiting === undefined || (this.#hasOtherNodes && isNodeClient(clientId)))
       return undefined
     const isHeartbeat = apis.find(({ key }) => key === apiKey)?.name.endsWith('Heartbeat')
     return isHeartbeat ? undefined : this.#waiting
   }
 
-  async whileClosed<Result>(run: () => Promise<Result>): Promise<Result> {
+  async whileClosed<Result>(run: () => Promise<Result>, hasOtherNodes: boolean): Promise<Result> {
+    this.#hasOtherNodes = hasOtherNodes
     const waiting: (() => void)[] = (this.#waiting = [])
     try {
       return await run()

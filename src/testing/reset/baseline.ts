@@ -4,7 +4,7 @@ import type { ClusterSettings } from '../../broker/controller/restore.ts'
 import { matchesDeclaration, type TopicDeclarations } from './declared-topics.ts'
 import { type Disruptions, NO_DISRUPTIONS } from './disruptions.ts'
 import type { SavedLogs } from './saved-logs.ts'
-import type { SavedState, SavedTopic } from './saved-state.ts'
+import { type SavedState, type SavedTopic, withTopics } from './saved-state.ts'
 
 /** The data that a program has chosen. `keptLogs` is from `declareCurrentTopics()`. */
 type ChosenData =
@@ -74,9 +74,7 @@ export function savedStateOf(
     return before === undefined || logs.size > 0
   }
   const topics = new Map([...state.topics].filter(isCurrent))
-  if (topics.size === state.topics.size) return state
-  const offsets = new Map([...state.offsets].filter(([, { topic }]) => topics.has(topic)))
-  return { ...state, topics, offsets }
+  return topics.size === state.topics.size ? state : withTopics(state, topics)
 }
 
 /** Returns the records that a reset writes, by topic. */

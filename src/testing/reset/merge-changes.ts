@@ -3,14 +3,18 @@
 import { isDeepStrictEqual } from 'node:util'
 import { BatchView } from '../../../protocol/records/index.ts'
 import type { ClusterSettings } from '../../broker/controller/restore.ts'
-import type { TopicPartition } from '../../client/topic-partition.ts'
 import type { Disruptions } from './disruptions.ts'
 import type { SavedLog } from './saved-logs.ts'
-import type { SavedState, SavedTopic } from './saved-state.ts'
+import {
+  isPosition,
+  mapParts,
+  type SavedState,
+  type SavedTopic,
+  type SavedTopics,
+  withTopics,
+} from './saved-state.ts'
 
 type Merge<Value> = (base: Value, from: Value, to: Value) => Value
-
-type Position = TopicPartition & { readonly offset: number }
 
 /** The end offsets of a topic's partitions at one moment. */
 export interface TopicEnds {
@@ -43,14 +47,10 @@ export const changedState: Merge<SavedState> = (base, from, to) => {
   const topics = changedMap(base.topics, from.topics, to.topics, (topic, name) =>
     changedTopic(base.topics.get(name), from.topics.get(name), topic),
   )
-  const moved = <One extends Position>(one: One) => movedPosition(one, to.topics, topics)
-  const offsets = changedMap(base.offsets, from.offsets, to.offsets, moved)
-  return {
-    topics,
-    offsets: new Map([...offsets].filter(([, { topic }]) => topics.has(topic))),
-    readers: changedMap(base.readers, from.readers, to.readers, moved),
-    schemas: changedMap(base.schemas, from.schemas, to.schemas),
-  }
+  const parts = mapParts(to, (entries, name) =>
+    changedMap(base[name], from[name], entries, (entry) => moved(entry, to.topics, topics)),
+  )
+  return withTopics(parts, topics)
 }
 
 /** Drops the records before these ends. The later records then start at offset 0. */
@@ -69,20 +69,18 @@ export function withoutRecords(
     })
     topics.set(name, { ...topic, logs: new Map(logs.filter(([, { end }]) => end > 0)) })
   }
-  const moved = <One extends Position>(all: ReadonlyMap<string, One>) =>
-    new Map(Array.from(all, ([key, one]) => [key, movedPosition(one, state.topics, topics)]))
-  return { ...state, topics, offsets: moved(state.offsets), readers: moved(state.readers) }
+  const parts = mapParts(state, (entries) => {
+    return new Map(Array.from(entries, ([key, one]) => [key, moved(one, state.topics, topics)]))
+  })
+  return { ...parts, topics }
 }
 
-/** Keeps a position's distance from the end of its log. */
-function movedPosition<One extends Position>(
-  one: One,
-  before: SavedState['topics'],
-  after: SavedState['topics'],
-): One {
-  const endIn = (topics: SavedState['topics']) =>
-    topics.get(one.topic)?.logs.get(one.partition)?.end ?? 0
-  return { ...one, offset: Math.max(0, one.offset + endIn(after) - endIn(before)) }
+/** Keeps a position's distance from the end of its log. Other entries stay as they are. */
+function moved(entry: unknown, before: SavedTopics, after: SavedTopics): unknown {
+  if (!isPosition(entry)) return entry
+  const endIn = (topics: SavedTopics) =>
+    topics.get(entry.topic)?.logs.get(entry.partition)?.end ?? 0
+  return { ...entry, offset: Math.max(0, entry.offset + endIn(after) - endIn(before)) }
 }
 
 function changedTopic(

@@ -3,11 +3,16 @@
 import { joinShortened } from '../../../base/number-text.ts'
 import { printable } from '../../../base/printable.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import type { Client } from '../../client/client.ts'
 import type { StartedCluster } from '../brokers/started.ts'
+import { progressOf } from '../groups/group-lag.ts'
 import { until } from '../waits/waits.ts'
+import type { Cluster } from './part.ts'
 import type { RunnerTerms } from './runner-terms.ts'
 
 const MAX_NAMES = 5
+const FETCH_TIMEOUT_MS = 2000
 
 /** The groups and clients for which a wait has timed out. */
 export interface Unsettled {
@@ -15,6 +20,33 @@ export interface Unsettled {
   readonly waitedMs: number
   /** Whether their requests prove that a handler is still running. */
   readonly isProven: boolean
+}
+
+/** Waits until the running consumers have fetched and handled the records of a set-up. */
+export async function untilSetUpIsHandled(
+  { started, client }: Cluster,
+  awaitsHandlers = true,
+): Promise<Unsettled | undefined> {
+  const { activity, hasHadClients } = started.instruments.traffic
+  if (!hasHadClients) return undefined
+  await untilFetched(started, client())
+  // From now on, consumers get no new records, which a continuous producer would never stop.
+  activity.resetStarts(false)
+  return untilSettled(started, awaitsHandlers).finally(() => activity.resetEnded())
+}
+
+/** Waits until the running consumers have fetched the records, unless they are paused. */
+async function untilFetched({ instruments }: StartedCluster, client: Client): Promise<void> {
+  const source = { client, codecs: new Codecs(), seen: instruments.traffic }
+  const { activity, clients } = instruments.traffic
+  const haveFetched = async (): Promise<true | undefined> => {
+    for (const group of clients.groups()) {
+      const progress = await progressOf(source, group, 'upper bound')
+      if (!progress?.lags.every(({ lag, isFetched }) => lag === 0 || isFetched)) return undefined
+    }
+    return !activity.isWorking || undefined
+  }
+  await until(haveFetched, { timeoutMs: FETCH_TIMEOUT_MS })
 }
 
 /** `awaitsHandlers` extends the wait while requests show that a handler is running. */

@@ -70,6 +70,6 @@ test('rejects offset 0 of a seeded topic that was empty while a reset recreated 
   connect(positions).fetch(1)
   positions.topicsRecreated(['orders'])
   positions.markOutdated()
-  positions.initialEnds = new Map([['orders-0', 1]])
+  positions.logsRestored(new Map([['orders-0', 1]]))
   expect(connect(positions).fetch(0)).toBe(false)
 })

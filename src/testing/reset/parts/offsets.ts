@@ -1,76 +1,76 @@
 // Saves and restores the positions of consumer, streams and share groups.
-import { errors } from '../../../protocol/errors.ts'
-import { Codecs } from '../../../protocol/records/index.ts'
-import type { Client } from '../../client/client.ts'
-import { committedOffsetsAndMetadata } from '../../client/admin/group-offsets.ts'
-import { listGroups } from '../../client/admin/groups.ts'
-import { alterShareGroupOffsets } from '../../client/admin/share-offsets.ts'
-import { runningInternals, type StartedCluster } from '../brokers/started.ts'
-import { type LagSource, progressOf } from '../groups/group-lag.ts'
-import type { SavedOffset } from '../interceptor/restart-offsets.ts'
-import { until } from '../waits/waits.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import { Codecs } from '../../../../protocol/records/index.ts'
+import type { Client } from '../../../client/client.ts'
+import { committedOffsetsAndMetadata } from '../../../client/admin/group-offsets.ts'
+import { listGroups } from '../../../client/admin/groups.ts'
+import { alterShareGroupOffsets } from '../../../client/admin/share-offsets.ts'
+import { runningInternals, type StartedCluster } from '../../brokers/started.ts'
+import { type LagSource, progressOf } from '../../groups/group-lag.ts'
+import type { SavedOffset } from '../../interceptor/restart-offsets.ts'
+import type { Cluster, Entries, Part, Target } from '../part.ts'
 
-export interface GroupOffset extends SavedOffset {
+interface GroupOffset extends SavedOffset {
   readonly metadata: string
   /** For a share group, `offset` is the start offset. */
   readonly isSharing: boolean
 }
 
-const FETCH_TIMEOUT_MS = 2000
+export class OffsetsPart implements Part<GroupOffset> {
+  readonly #cluster: Cluster
+  /** The offsets of the last reset, as they were saved. */
+  #restored: readonly GroupOffset[] = []
+  /** Replaces a saved offset whose group has committed since. */
+  readonly #committedLate = new WeakMap<GroupOffset, GroupOffset>()
 
-/** Waits until the running consumers have fetched the records, unless they are paused. */
-export async function untilFetched({ instruments }: StartedCluster, client: Client): Promise<void> {
-  const source = { client, codecs: new Codecs(), seen: instruments.traffic }
-  const { activity, clients } = instruments.traffic
-  const haveFetched = async (): Promise<true | undefined> => {
-    for (const group of clients.groups()) {
-      const progress = await progressOf(source, group, 'upper bound')
-      if (!progress?.lags.every(({ lag, isFetched }) => lag === 0 || isFetched)) return undefined
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster
+  }
+
+  async save(): Promise<Entries<GroupOffset>> {
+    const { started, client } = this.#cluster
+    const source = { client: client(), codecs: new Codecs(), seen: started.instruments.traffic }
+    const offsets = new Map<string, GroupOffset>()
+    for (const { groupId, groupType } of await listGroups(client())) {
+      const save = groupType.toLowerCase() === 'share' ? startOffsetsOf : positionsOf
+      for (const one of await save(source, groupId))
+        offsets.set(`${one.partition}:${one.topic}:${one.group}`, one)
     }
-    return !activity.isWorking || undefined
-  }
-  await until(haveFetched, { timeoutMs: FETCH_TIMEOUT_MS })
-}
-
-export async function saveOffsets(
-  { instruments }: StartedCluster,
-  client: Client,
-): Promise<GroupOffset[]> {
-  const source = { client, codecs: new Codecs(), seen: instruments.traffic }
-  const offsets: GroupOffset[][] = []
-  for (const { groupId, groupType } of await listGroups(client)) {
-    const save = groupType.toLowerCase() === 'share' ? startOffsetsOf : positionsOf
-    offsets.push(await save(source, groupId))
-  }
-  return offsets.flat()
-}
-
-/** The saved offsets whose group has committed since they were saved. */
-export class LateCommits {
-  readonly #updated = new WeakMap<GroupOffset, GroupOffset>()
-
-  applyTo(saved: GroupOffset): GroupOffset {
-    return this.#updated.get(saved) ?? saved
+    return offsets
   }
 
-  /** Reads the groups' commits. Call it before they are removed. */
-  async collect(client: Client, offsets: readonly GroupOffset[]): Promise<void> {
-    const open = offsets.filter((one) => this.applyTo(one).uncommitted !== undefined)
+  /** Adds the groups' late commits to the state that is left, and to the one that is restored. */
+  async freeze(_: Target, saved?: Entries<GroupOffset>): Promise<void> {
+    const all = new Set([...this.#restored, ...(saved?.values() ?? [])])
+    const open = [...all].filter((one) => this.#current(one).uncommitted !== undefined)
     for (const [group, ofGroup] of Map.groupBy(open, (one) => one.group)) {
-      const commits = await committedOffsetsAndMetadata(client, group)
-      for (const saved of new Set(ofGroup)) {
-        const { offset = -1, metadata = '' } = commits.get(saved.topic)?.get(saved.partition) ?? {}
-        const lag = saved.offset - offset
-        if (offset < 0 || lag >= this.applyTo(saved).uncommitted!.lag) continue
+      const commits = await committedOffsetsAndMetadata(this.#cluster.client(), group)
+      for (const one of ofGroup) {
+        const { offset = -1, metadata = '' } = commits.get(one.topic)?.get(one.partition) ?? {}
+        const lag = one.offset - offset
+        if (offset < 0 || lag >= this.#current(one).uncommitted!.lag) continue
         const uncommitted = lag > 0 ? { lag, hasCommit: true } : undefined
-        this.#updated.set(saved, { ...saved, metadata, uncommitted })
+        this.#committedLate.set(one, { ...one, metadata, uncommitted })
       }
     }
   }
+
+  async restore(_: Target, saved?: Entries<GroupOffset>): Promise<void> {
+    const { started, client } = this.#cluster
+    const { clients, restarts } = started.instruments.traffic
+    this.#restored = [...(saved?.values() ?? [])]
+    const offsets = this.#restored.map((one) => this.#current(one))
+    await restoreOffsets(started, client(), offsets)
+    clients.restartSharesAt(offsets.filter(({ isSharing }) => isSharing))
+    restarts.restartGroupsAt(offsets)
+  }
+
+  #current(saved: GroupOffset): GroupOffset {
+    return this.#committedLate.get(saved) ?? saved
+  }
 }
 
-/** Call it after the logs have been restored. */
-export async function restoreOffsets(
+async function restoreOffsets(
   started: StartedCluster,
   client: Client,
   offsets: readonly GroupOffset[],

@@ -1,13 +1,18 @@
 // Removes the members that have exited without leaving their group, and the groups without members.
-import { errors } from '../../../protocol/errors.ts'
-import type { Client } from '../../client/client.ts'
-import { describeGroups, groupTypeOf } from '../../client/admin/describe-groups.ts'
-import { removeMember } from '../../client/admin/group-members.ts'
-import { deleteGroup, type ListedGroup, listGroups } from '../../client/admin/groups.ts'
-import { KafkaError } from '../../client/errors.ts'
-import type { TestInterceptor } from '../interceptor/interceptor.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import type { Client } from '../../../client/client.ts'
+import { describeGroups, groupTypeOf } from '../../../client/admin/describe-groups.ts'
+import { removeMember } from '../../../client/admin/group-members.ts'
+import { deleteGroup, type ListedGroup, listGroups } from '../../../client/admin/groups.ts'
+import { KafkaError } from '../../../client/errors.ts'
+import type { TestInterceptor } from '../../interceptor/interceptor.ts'
+import type { Cluster, Part } from '../part.ts'
 
-export async function removeGroups(client: Client, traffic: TestInterceptor): Promise<void> {
+export function groupsPart({ started, client }: Cluster): Part {
+  return { restore: () => removeGroups(client(), started.instruments.traffic) }
+}
+
+async function removeGroups(client: Client, traffic: TestInterceptor): Promise<void> {
   const { NONE, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND } = errors
   for (const group of await listGroups(client)) {
     const { groupId, groupState } = group
