@@ -17,8 +17,6 @@ export interface LogTriggerDeps {
   readonly maintenance: { readonly retention: Retention; readonly cleaner: LogCleaner }
   /** Set for a test fixture, which clears the replicas on all brokers together. */
   readonly mayClearReplicas: boolean
-  /** Whether a test fixture wants the replica's records to stay, although its offsets go. */
-  keepsRecords?(partition: Partition): boolean
   isRunning(): boolean
   /**
    * Wakes the requests that wait for the partition. Called after its log is cleared, rolled or
@@ -54,9 +52,7 @@ export function logTriggers(deps: LogTriggerDeps): LogTriggers {
       }),
     reopen: (topic, partition) =>
       attempt(() => ({ partitions: reopenAll(deps, topic, partition) })),
-    clear: async (topic) => ({
-      partitions: await clearAll(deps, selectReplicas(deps, topic).filter(isUserPartition)),
-    }),
+    clear: async (topic) => ({ partitions: await clearLogs(deps, topic) }),
   }
 }
 
@@ -73,7 +69,13 @@ function isUserPartition({ topic }: Partition): boolean {
   return !isInternalTopic(topic)
 }
 
-async function clearAll(deps: LogTriggerDeps, partitions: readonly Partition[]): Promise<number> {
+/** The records of the `kept` replicas stay, although the groups' offsets in them go. */
+export async function clearLogs(
+  deps: LogTriggerDeps,
+  topic?: string,
+  kept?: ReadonlySet<Partition>,
+): Promise<number> {
+  const partitions = selectReplicas(deps, topic).filter(isUserPartition)
   const replicated = partitions.find((one) => one.isReplicated && one.log.logEndOffset > 0)
   if (replicated !== undefined && !deps.mayClearReplicas)
     throw new Error(`Cannot clear ${replicated.name}: other brokers have replicas of it.`)
@@ -82,7 +84,7 @@ async function clearAll(deps: LogTriggerDeps, partitions: readonly Partition[]):
   for (const partition of partitions) {
     const { topic: name, topicId: id } = partition
     topics.set(name, { name, id })
-    if (partition.log.logEndOffset === 0 || deps.keepsRecords?.(partition) === true) continue
+    if (partition.log.logEndOffset === 0 || kept?.has(partition) === true) continue
     const failure = partition.clear()
     deps.wakeWaiters(partition)
     if (failure !== undefined) throw failure

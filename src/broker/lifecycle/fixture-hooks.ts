@@ -3,6 +3,7 @@
 // test/tidy.test.ts checks that the fixture uses no other view of the broker's components.
 import type { Interceptor, InterceptorSlot } from '../handlers/dispatch/interceptor.ts'
 import type { Node } from '../handlers/dispatch/node.ts'
+import type { Partition } from '../partition/partition.ts'
 
 /** These are part of `BrokerOptions`, so the components receive them at construction. */
 export interface FixtureHooks {
@@ -19,8 +20,6 @@ export interface FixtureHooks {
     hasTransactionalId(transactionalId: string): boolean
     /** Overrides share.auto.offset.reset, which could skip the first records after a reset. */
     shareStartOf(groupId: string, topic: string, partition: number): number | undefined
-    /** Exempts a replica from `logs.clear()`, because a reset would write the same records again. */
-    keepsRecords(replica: object): boolean
   }
   /** The fixture restarts a node only after it has stopped, so its old session need not expire. */
   readonly ownsAllNodes?: boolean
@@ -30,8 +29,15 @@ export interface FixtureHooks {
    * Called before the broker starts. `waiting` ends parked requests, so that they neither miss a
    * new fault nor keep the effect of a removed one.
    */
-  readonly onControls?: (controls: FixtureControls, waiting: WaitingRequests) => void
+  readonly onControls?: (
+    controls: FixtureControls,
+    waiting: WaitingRequests,
+    clear: ClearLogs,
+  ) => void
 }
+
+/** Like `logs.clear()`, but skips the replicas to which a reset would write the same records. */
+export type ClearLogs = (kept: ReadonlySet<Partition>) => Promise<unknown>
 
 export type WaitingRequests = Pick<InterceptorSlot, 'completeFetches' | 'endDelays'>
 

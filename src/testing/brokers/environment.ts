@@ -13,7 +13,7 @@ import {
 } from '../../broker/broker.ts'
 import { FindingDetectors } from '../../diagnostics/findings/detectors.ts'
 import { watchLeniencies } from '../../diagnostics/findings/leniencies.ts'
-import type { FixtureControls } from '../../broker/lifecycle/fixture-hooks.ts'
+import type { ClearLogs, FixtureControls } from '../../broker/lifecycle/fixture-hooks.ts'
 import type { Network } from '../../net/network.ts'
 import { tcpNetwork, webAccess } from '../../net/tcp-network.ts'
 import { createLogger, type Logger } from '../../../base/logger.ts'
@@ -59,6 +59,7 @@ export class TestEnvironment {
   readonly lines = new FoldedLines()
   /** The components of each broker from its latest start, by broker ID. */
   readonly internals = new Map<number, FixtureControls>()
+  readonly clearLogs = new Map<number, ClearLogs>()
   /** The first warning of each kind about Samsa's lenient defaults. A reset keeps them. */
   readonly leniencies = new Map<string, Warning>()
   readonly #configSources: ConfigSources
@@ -130,10 +131,11 @@ export class TestEnvironment {
         clockAdvanceMs: () => clock.recordsAheadMs(),
         interceptor: traffic,
         survivors: traffic.clients,
-        onControls: (parts, waiting) => {
+        onControls: (parts, waiting, clear) => {
           traffic.brokerStarts(parts, waiting)
           this.internals.set(parts.id, parts)
-          options.onControls?.(parts, waiting)
+          this.clearLogs.set(parts.id, clear)
+          options.onControls?.(parts, waiting, clear)
         },
         log: this.recordingLogger(options.log),
       },
