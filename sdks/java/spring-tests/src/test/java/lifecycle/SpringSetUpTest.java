@@ -31,7 +31,6 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.core.KafkaTemplate;
-import org.springframework.test.context.ContextConfiguration;
 
 /** Each test starts from the startup of its context and the @BeforeAll methods of its classes. */
 class SpringSetUpTest {
@@ -59,10 +58,9 @@ class SpringSetUpTest {
     }
   }
 
-  // With @SpringBootTest(classes), Spring Boot 4 gives nested classes another context and broker.
   @Retention(RetentionPolicy.RUNTIME)
-  @SpringBootTest(properties = "spring.kafka.producer.properties.linger.ms=50")
-  @ContextConfiguration(classes = Billing.class)
+  @SpringBootTest(
+      classes = Billing.class, properties = "spring.kafka.producer.properties.linger.ms=50")
   @SamsaKafka(topics = "orders")
   @interface BillingTest {}
 

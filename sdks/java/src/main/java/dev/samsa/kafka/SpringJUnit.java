@@ -17,6 +17,7 @@ final class SpringJUnit {
   /** Returns whether the test's application context is in Spring's cache. */
   static boolean hasContext(ExtensionContext context) {
     var manager = new TestContextManager(context.getRequiredTestClass());
+    SpringContextSharing.removeRepeatedClasses(manager.getTestContext());
     return manager.getTestContext().hasApplicationContext();
   }
 
