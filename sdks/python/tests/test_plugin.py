@@ -1,6 +1,7 @@
 """The pytest plugin, in projects that run in child processes."""
 
 import json
+import re
 
 import pytest
 
@@ -288,3 +289,23 @@ def test_under_samsa_run_the_fixture_uses_that_broker_and_cleans_up(project: Pro
     output = project.run(SAMSA, "run", "--topic", "of-flag", "--", PYTEST[0], "outer.py", *PYTEST)
     assert "2 passed" in output
     assert json.loads(output.splitlines()[-1]) == []
+
+
+def test_a_skipped_subtest_does_not_make_its_test_count_as_skipped(project: Project) -> None:
+    project.write(
+        "test_formats.py",
+        """
+        import pytest
+
+        def test_plain(): pass
+
+        def test_skipped(): pytest.skip()
+
+        def test_formats(subtests):
+            with subtests.test("avro"):
+                pytest.skip("no registry")
+        """,
+    )
+    # The run fails, because no hazard takes effect.
+    output = project.run(SAMSA, "run", "--chaos-only", "gaps", "--", *PYTEST, code=1)
+    assert re.search(r"^  calm.* 2 tests", output, re.MULTILINE), output

@@ -51,7 +51,7 @@ function watch(prototype) {
 
   let isDone = false
   prototype.postRun = function () {
-    const { error } = this
+    const error = this.expectFailure && this.passed ? undefined : this.error
     const failure = error && failureOf(error.cause ?? error)
     if (ids.has(this)) {
       const status = this.skipped || this.isTodo ? 'skipped' : failure ? 'failed' : 'passed'

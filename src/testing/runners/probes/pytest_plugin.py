@@ -133,7 +133,9 @@ class Probe:
             else:
                 self.result = dict(failure, status="failed", others=[])
         elif report.skipped and self.result["status"] == "passed":
-            self.result = {"status": "skipped"}
+            # Only the report of a subtest has a context.
+            if not hasattr(report, "context"):
+                self.result = {"status": "skipped"}
 
     def pytest_warning_recorded(self, warning_message):
         if warning_message.category.__name__ == "PytestUnhandledThreadExceptionWarning":
