@@ -69,6 +69,29 @@ def test_workers_that_share_a_broker_do_not_reset_it(project: Project) -> None:
     assert "Parallel test workers share this broker" in output
 
 
+def test_two_runs_share_a_broker_only_one_after_the_other(project: Project) -> None:
+    project.write("seed.yaml", "topics: {orders: {}}")
+    project.write("test_one.py", "def test_passes(kafka): pass")
+    project.write(
+        "test_rival.py",
+        f"""
+        import os, subprocess
+
+        ENVIRONMENT = dict(os.environ)
+
+        def test_keeps_its_record(kafka):
+            kafka.produce("orders", "a")
+            command = [*{list(PYTEST)!r}, "test_one.py"]
+            rival = subprocess.run(command, env=ENVIRONMENT, capture_output=True, text=True)
+            assert "Parallel test workers share this broker" in rival.stdout
+            assert len(kafka.records("orders")) == 1
+        """,
+    )
+    with durable_broker(project) as url:
+        project.run(*PYTEST, "test_rival.py", SAMSA_CONTROL_URL=url)
+        project.run(*PYTEST, "test_one.py", SAMSA_CONTROL_URL=url)
+
+
 @contextmanager
 def durable_broker(project: Project) -> Iterator[str]:
     """Yields the control port's URL."""
