@@ -1,7 +1,7 @@
 // The order of hooks in node:test and Vitest, and the advice for hooks in the wrong place. The
 // fixture-api stage of `npm run verify` runs every case in every runner.
 import { spawnSync } from 'node:child_process'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { silentLogger } from '../../../base/logger.ts'
 import { kafkaInHooks, startKafka } from '../../../src/testing/index.ts'
 import { useKafka } from '../../../src/testing/vitest.ts'
@@ -83,6 +83,21 @@ test('a top-level before hook of node:test waits for the start, and is set-up', 
   expect(status, output).toBe(0)
 })
 
+test('each top-level fixture of node:test keeps the set-up of a block', () => {
+  const { status, output } = runInNode(`const both = [useKafka(), useKafka()]
+    const produce = () => Promise.all(both.map((kafka) => kafka.produce('orders', 'a')))
+    before(produce)
+    it('first', produce)
+    describe('inner', () => {
+      before(produce)
+      it('runs', async () => {
+        for (const kafka of both) console.log('found', (await kafka.records('orders')).length)
+      })
+    })`)
+  expect(output.match(/found \d+/g)).toEqual(['found 2', 'found 2'])
+  expect(status, output).toBe(0)
+})
+
 test('explains that node:test ends a file after an awaited test', () => {
   const { output } = runInNode(`const kafka = useKafka()
     const ended = new Promise((resolve) => after(() => void setImmediate(resolve)))
@@ -133,6 +148,17 @@ describe('Vitest', () => {
   test('stops the broker after the hooks of the block', () => {
     expect(seen).toEqual(['test', 'above', 'returned'])
     expect(() => kafka.bootstrapServers).toThrow('It stopped with the block')
+  })
+})
+
+describe.each([true, false])('a start after a stop, with reset: %s', (reset) => {
+  const kafka = useKafka({ reset })
+  afterEach(() => kafka.start())
+
+  test.each([1, 2])('is rejected in a test, but not in its teardown (%i)', async () => {
+    await kafka.start()
+    await kafka.stop()
+    await expect(kafka.start()).rejects.toThrow('call stopBroker(1) and restartBroker(1)')
   })
 })
 
