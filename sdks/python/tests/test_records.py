@@ -153,12 +153,26 @@ def test_an_error_in_a_predicate_reaches_the_test(kafka: Kafka) -> None:
     assert len(kafka.records("orders")) == 1
 
 
+def test_a_wait_without_criteria_returns_the_next_record(kafka: Kafka) -> None:
+    for value in "abcde":
+        kafka.produce("orders", value, partition=0)
+    kafka.wait_for("orders", lambda record: record.value == "b")
+    kafka.wait_for("orders", value="c")
+    kafka.wait_for("orders", count=4)
+    assert [kafka.wait_for("orders").value for _ in range(2)] == ["a", "e"]
+    with pytest.raises(WaitTimeout, match="Earlier waits have returned every record"):
+        kafka.wait_for("orders", timeout=0)
+    assert kafka.wait_for("orders", count=1).value == "a"
+
+
 def test_group_waits_and_lag(kafka: Kafka, consume: Consume) -> None:
     group = "a/b ?%#ü"
     with pytest.raises(WaitTimeout):
         kafka.lag(group, timeout=0)
     values = consume(group, "orders")
-    kafka.wait_for_group(group, timeout=PATIENCE)
+    kafka.wait_for_group(group, members=1, timeout=PATIENCE)
+    with pytest.raises(WaitTimeout, match="has 1 member instead of 2"):
+        kafka.wait_for_group(group, members=2, timeout=0)
     kafka.faults.add("OffsetCommit", error="INVALID_COMMIT_OFFSET_SIZE")
     kafka.produce("orders", "a")
     assert kafka.lag(group) == 1

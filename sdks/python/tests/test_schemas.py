@@ -62,7 +62,7 @@ def test_explains_what_it_cannot_convert(kafka: Kafka) -> None:
     with pytest.raises(ValueError, match="schema 99, which is not"):
         kafka.wait_for("t").decoded()
     with pytest.raises(ValueError, match="no schema ID"):
-        kafka.wait_for("t").decoded_key()
+        kafka.records("t")[0].decoded_key()
     with pytest.raises(TypeError, match="bytes"):
         kafka.wait_for("t", decoded={"code": b"x"})
 

@@ -7,7 +7,7 @@ import { closestMatch } from '../../../base/nearest.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { TopicDeclaration } from './start-options.ts'
 import { type Content, headerPairs, type RecordToSend } from '../records/record.ts'
-import type { WaitOptions } from '../waits/waits.ts'
+import type { GroupWaitOptions, WaitOptions } from '../waits/waits.ts'
 
 const RECORD_FIELDS = [
   'key',
@@ -207,6 +207,12 @@ export function checkWait(options: unknown, more: readonly string[] = []): void 
   if (signal !== undefined && typeof signal?.addEventListener !== 'function') {
     rejectValue('signal', signal, 'an AbortSignal')
   }
+}
+
+export function checkGroupWait(options: unknown): void {
+  checkWait(options, ['members'])
+  const { members } = options as GroupWaitOptions
+  if (members !== undefined) checkInteger('members', members, 1)
 }
 
 /** Converts the result of a `waitFor` predicate to a boolean. Throws if it is a promise. */

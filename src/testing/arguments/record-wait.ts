@@ -7,6 +7,8 @@ import { checkInteger, checkMatch, checkWait, rejectValue } from './arguments.ts
 interface RecordWait extends WantedRecord {
   /** The text of the predicate, or '' if every record matches. */
   readonly source: string
+  /** Whether the call has neither a predicate nor a count. */
+  readonly wantsNext: boolean
   readonly options: WaitOptions
 }
 
@@ -18,9 +20,14 @@ export function recordWaitOf(topic: string, second: unknown, third: unknown): Re
   if (predicate !== undefined && typeof predicate !== 'function')
     rejectValue('second argument of waitFor', predicate, 'a predicate function or options')
   checkWait(given, ['count'])
-  const { count = 1, ...options } = given as RecordWaitOptions
+  const { count, ...options } = given as RecordWaitOptions
   const matches = (predicate as Matches | undefined) ?? (() => true)
-  return { ...nthMatch(topic, matches, count), source: predicate?.toString() ?? '', options }
+  return {
+    ...nthMatch(topic, matches, count === undefined ? 1 : count),
+    source: predicate?.toString() ?? '',
+    wantsNext: predicate === undefined && count === undefined,
+    options,
+  }
 }
 
 export function nthMatch(topic: string, matches: Matches, count: number): WantedRecord {

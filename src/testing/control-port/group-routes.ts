@@ -30,14 +30,18 @@ export const groupRoutes: readonly Route[] = [
           'consumers are fetching from all their partitions and will not miss the next ' +
           'record',
       },
+      members: { ...count, description: 'With reading: the exact number of members' },
       timeoutMs,
     }),
     run: (kafka, { path, body, signal }) => {
-      const wanted = fields(body, ['until', 'timeoutMs'])
+      const wanted = fields(body, ['until', 'members', 'timeoutMs'])
       const options = { signal, ...timeoutIn(wanted['timeoutMs']) }
-      const { until = 'committed' } = wanted
+      const { until = 'committed', members } = wanted
+      if (until === 'committed' && members !== undefined)
+        throw usageFailure('The field "members" needs "until": "reading".')
       if (until === 'committed') return kafka.waitForNoLag(path['group']!, options)
-      if (until === 'reading') return kafka.waitForGroup(path['group']!, options)
+      const size = members === undefined ? {} : { members: members as number }
+      if (until === 'reading') return kafka.waitForGroup(path['group']!, { ...options, ...size })
       throw usageFailure(
         'Invalid value for "until": expected "committed" or "reading", got ' +
           `${JSON.stringify(until)}.`,

@@ -1,6 +1,6 @@
 // The control port's routes that produce, read and wait for records.
 import { memberText, parseExact } from '../../../base/exact-json.ts'
-import { checkTopicName } from '../arguments/arguments.ts'
+import { checkInteger, checkTopicName, rejectValue } from '../arguments/arguments.ts'
 import { nthMatch } from '../arguments/record-wait.ts'
 import { fixtureOf } from '../fixture/fixture.ts'
 import type { TestKafka } from '../kafka.ts'
@@ -43,11 +43,17 @@ export const recordRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics/{topic}/wait',
-    summary: 'Wait for a record that matches all given fields, and return it',
+    summary:
+      'Wait for a record that matches all given fields, and return it. Without fields or a ' +
+      'count, return the first record that no wait has returned since the last reset',
     query: {
       decode,
       trace,
-      filter: { ...text, description: 'For a trace: the predicate that the caller applies' },
+      filter: {
+        ...text,
+        description:
+          'The predicate that the caller applies. It then reports its result to /returned',
+      },
     },
     body: object({
       key: { type: ['string', 'null'] },
@@ -59,7 +65,7 @@ export const recordRoutes: readonly Route[] = [
       decoded: { description: 'Like json, for the value after decoding it with its schema' },
       decodedKey: { description: 'Like decoded, for the key' },
       headers: { type: 'object', additionalProperties: text },
-      count: { ...count, description: 'Wait until this many records match (default: 1)' },
+      count: { ...count, description: 'Wait until this many records match' },
       timeoutMs,
     }),
     response: record,
@@ -78,6 +84,8 @@ export const recordRoutes: readonly Route[] = [
         source === null ? filterOfFields(wanted) : { ...filterOfSource(source), isRemote: true }
       const wait = {
         matches,
+        wantsNext: Object.keys(wanted).every((name) => name === 'timeoutMs'),
+        isStep: source !== null,
         // With a filter, the caller counts the matches.
         shortfall: source === null ? shortfall : undefined,
         filter: query.get('trace') === 'false' ? undefined : filter,
@@ -86,6 +94,27 @@ export const recordRoutes: readonly Route[] = [
         await fixtureOf(kafka).waits.forRecord(path['topic']!, wait, options),
         query,
       )
+    },
+  },
+  {
+    method: 'POST',
+    path: '/topics/{topic}/returned',
+    summary: "Note a record that the caller's own wait has returned, so that later waits skip it",
+    body: object(
+      {
+        partition: count,
+        offset: count,
+        withEarlier: { type: 'boolean', description: "Include the partition's earlier records" },
+      },
+      ['partition', 'offset'],
+    ),
+    run: (kafka, { path, body }) => {
+      const { partition, offset, withEarlier = false } = fields(body)
+      checkInteger('partition', partition)
+      checkInteger('offset', offset)
+      if (typeof withEarlier !== 'boolean') rejectValue('withEarlier', withEarlier, 'true or false')
+      const place = { partition: partition as number, offset: offset as number }
+      fixtureOf(kafka).waits.noteReturned(path['topic']!, place, withEarlier)
     },
   },
 ]

@@ -53,6 +53,9 @@ export interface GroupProgress {
   readonly isAssigned: boolean
   /** Assigned partitions that their members have not fetched yet. */
   readonly unread: readonly TopicPartition[]
+  readonly members: number
+  /** The partitions of assigned topics that have no member, as in a cooperative rebalance. */
+  readonly unassigned: readonly TopicPartition[]
 }
 
 /** The state of groups that the fixture has observed in clients' requests. */
@@ -116,6 +119,8 @@ export async function progressOf(
     lags,
     isAssigned: assignedTo(found).length > 0,
     unread: members.flatMap((member) => seen.members.unreadBy(member)),
+    members: members.length,
+    unassigned: unassignedIn(lags, assignedTo(found)),
   }
 }
 
@@ -155,6 +160,15 @@ export function totalOf(lags: readonly PartitionLag[]): number {
 
 function assignedTo({ members }: DescribedGroup): TopicPartition[] {
   return members.flatMap(({ assigned }) => eachPartition(assigned))
+}
+
+function unassignedIn(
+  all: readonly TopicPartition[],
+  assigned: readonly TopicPartition[],
+): TopicPartition[] {
+  const topics = new Set(assigned.map(({ topic }) => topic))
+  const names = new Set(assigned.map(formatTopicPartition))
+  return all.filter((one) => topics.has(one.topic) && !names.has(formatTopicPartition(one)))
 }
 
 interface Bounds {
@@ -306,5 +320,12 @@ async function progressOfShareGroup(
       return topicId !== undefined && !seen.reads(member.memberId, topicId, partition)
     }),
   )
-  return { isSharing: true, lags, isAssigned: assigned.length > 0, unread }
+  return {
+    isSharing: true,
+    lags,
+    isAssigned: assigned.length > 0,
+    unread,
+    members: members.length,
+    unassigned: unassignedIn(lags, assigned),
+  }
 }

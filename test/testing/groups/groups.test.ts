@@ -180,3 +180,20 @@ fullTest('a timeout names the commit settings of librdkafka', async () => {
   const report = () => kafka.waitForNoLag('slow-commits', { timeoutMs: 50 }).catch(String)
   await expect.poll(report, { timeout: 30_000 }).toContain('auto.commit.interval.ms=100')
 })
+
+test('waits for a number of members, as they join and leave', async () => {
+  const options = { maxWaitTimeInMs: 50 }
+  const wait = (members, timeoutMs = 60_000) => kafka.waitForGroup('scaled', { members, timeoutMs })
+  const first = await consume('scaled', 'payments', { ...options, clientId: 'first' })
+  await first.run()
+  await wait(1)
+  await expect(wait(2, 0)).rejects.toThrow('The group scaled has 1 member instead of 2.')
+  const second = await consume('scaled', 'payments', { ...options, clientId: 'second' })
+  await Promise.all([wait(2), second.run()])
+  await kafka.produce('payments', 'a', 'b')
+  await kafka.waitForNoLag('scaled')
+  expect([first.values.length, second.values.length]).toEqual([1, 1])
+  await expect(wait(1, 0)).rejects.toThrow('has 2 members instead of 1.')
+  await Promise.all([wait(1), second.consumer.disconnect()])
+  await expect(wait(0)).rejects.toThrow('Invalid members: expected an integer of at least 1')
+})

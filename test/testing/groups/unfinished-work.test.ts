@@ -5,7 +5,7 @@ import { Codecs } from '../../../protocol/records/index.ts'
 import { connectClient, consume } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
-import { untilAllUpToDate } from '../../../src/testing/groups/group-waits.ts'
+import { untilAllUpToDate, untilReading } from '../../../src/testing/groups/group-waits.ts'
 import { useKafka } from '../../../src/testing/vitest.ts'
 import { application, PATIENT } from '../reset/application.ts'
 
@@ -93,7 +93,14 @@ test('waits for a topic to which a finished job subscribes, although it got no r
 test('waits for a group that joins while a finished one is checked', async () => {
   const unfetched = { committed: null, isFetched: false, readsAborted: false }
   const lags = [{ topic: 'orders', partition: 0, from: 0, end: 1, lag: 1, ...unfetched }]
-  const progress = { isSharing: false, isAssigned: true, unread: [], lags }
+  const progress = {
+    isSharing: false,
+    isAssigned: true,
+    unread: [],
+    lags,
+    members: 1,
+    unassigned: [],
+  }
   const lookups = { nextRecord: async () => undefined, allGroups: async () => [] }
   const joined = { ...lookups, name: 'next', progress: async () => progress }
   let running = []
@@ -145,4 +152,16 @@ describe('with useKafka', () => {
     await kafka.produce('orders', 'a')
     await expect(kafka.waitForNoLag(BRIEFLY)).rejects.toThrow('no client has read')
   })
+})
+
+test('a wait for members continues between the rounds of a cooperative rebalance', async () => {
+  const unassigned = [{ topic: 'orders', partition: 1 }]
+  const progress = { isSharing: false, isAssigned: true, lags: [], unread: [], members: 2 }
+  const group = {
+    name: 'billing',
+    progress: async () => ({ ...progress, unassigned }),
+    nextRecord: async () => undefined,
+    allGroups: async () => [],
+  }
+  expect(await untilReading(group, { timeoutMs: 0 }, 2)).toContain('fetching from orders-1.')
 })

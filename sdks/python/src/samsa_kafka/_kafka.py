@@ -231,7 +231,7 @@ class Kafka:
         decoded: object = None,
         decoded_key: object = None,
         headers: Headers | None = None,
-        count: int = 1,
+        count: int | None = None,
         timeout: Timeout = DEFAULT_TIMEOUT,
     ) -> Record:
         """Returns the first matching record, whether it was written before or after the call.
@@ -240,6 +240,9 @@ class Kafka:
         equal, and the record must contain the given `json` fields and `headers`. With `count`, the
         call waits for that many matching records and returns the last of them. `decoded` and
         `decoded_key` are like `json`, for the results of the Record methods with those names.
+
+        Without any of these, it returns the first record that no wait has returned since the test
+        or the last reset began.
 
         If `matches` requires a second argument, it gets the records so far, including this one.
         `value=None` selects a tombstone, and `key=None` a record without a key.
@@ -260,16 +263,16 @@ class Kafka:
                 }
             ),
         }
-        if not isinstance(count, int) or count < 1:
+        if count is not None and (not isinstance(count, int) or count < 1):
             raise ValueError(f"Invalid count: expected an integer of at least 1, got {count!r}.")
         if matches is not None:
             if fields:
                 raise TypeError(f"Pass either a predicate or {', '.join(fields)}, not both.")
-            return wait_for_match(self._lease, path, matches, count, timeout_ms)
+            return wait_for_match(self._lease, path, matches, count or 1, timeout_ms)
         check_fields(fields)
         if has_typed_values([json, decoded, decoded_key]):
-            return wait_for_match(self._lease, path, matches_fields(fields), count, timeout_ms)
-        body = {**fields, "count": count, "timeoutMs": timeout_ms}
+            return wait_for_match(self._lease, path, matches_fields(fields), count or 1, timeout_ms)
+        body = {**fields, **without_none({"count": count}), "timeoutMs": timeout_ms}
         try:
             found = self._lease.call("POST", f"{path}/wait", body, query=DECODE, wait_ms=timeout_ms)
         except WaitTimeout as error:
@@ -292,9 +295,14 @@ class Kafka:
                 )
         return ""
 
-    def wait_for_group(self, group: str, *, timeout: Timeout = DEFAULT_TIMEOUT) -> None:
-        """Waits until the group's consumers read from all their partitions, and miss no record."""
-        self._wait_for_group(group, "reading", timeout)
+    def wait_for_group(
+        self, group: str, *, members: int | None = None, timeout: Timeout = DEFAULT_TIMEOUT
+    ) -> None:
+        """Waits until the group's consumers read from all their partitions, and miss no record.
+
+        With `members`, it also waits until the group has exactly that many members.
+        """
+        self._wait_for_group(group, without_none({"until": "reading", "members": members}), timeout)
 
     def wait_for_no_lag(
         self, group: str | None = None, *, timeout: Timeout = DEFAULT_TIMEOUT
@@ -308,7 +316,7 @@ class Kafka:
             wait_ms = timeout_to_ms(timeout)
             self._lease.call("POST", "/groups/wait", {"timeoutMs": wait_ms}, wait_ms=wait_ms)
         else:
-            self._wait_for_group(group, "committed", timeout)
+            self._wait_for_group(group, {"until": "committed"}, timeout)
 
     def lag(self, group: str, *, timeout: Timeout = DEFAULT_TIMEOUT) -> int:
         """Returns the number of records that the group has not committed.
@@ -415,9 +423,9 @@ class Kafka:
             )
             raise AttributeError(f"'Kafka' object has no attribute {name!r}.{near}")
 
-    def _wait_for_group(self, group: str, until: str, timeout: Timeout) -> None:
+    def _wait_for_group(self, group: str, goal: Mapping[str, object], timeout: Timeout) -> None:
         wait_ms = timeout_to_ms(timeout)
-        body = {"until": until, "timeoutMs": wait_ms}
+        body = {**goal, "timeoutMs": wait_ms}
         self._lease.call("POST", f"{_group_path(group)}/wait", body, wait_ms=wait_ms)
 
 

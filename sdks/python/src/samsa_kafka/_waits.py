@@ -121,6 +121,17 @@ def wait_for_match(
             f"Invalid predicate: expected a function that is not async, got {matches!r}. To match "
             "a field, use key=, value=, json= or headers=."
         )
+    found = _wait_in_steps(lease, topic_path, matches, count, timeout_ms)
+    place = {"partition": found.partition, "offset": found.offset}
+    lease.call("POST", f"{topic_path}/returned", place)
+    return found
+
+
+def _wait_in_steps(
+    lease: Lease, topic_path: str, matches: Predicate, count: int, timeout_ms: int
+) -> Record:
+    # With a filter, the broker does not count the record of a wait as returned to the test.
+    applied = {"filter": predicate_text(matches)}
 
     def wait_for_count(
         count: int, wait_ms: int, query: Fields
@@ -135,7 +146,7 @@ def wait_for_match(
         return [record_from_json(each) for each in lines]
 
     def find_before(deadline: PendingResponse) -> Record | None:
-        with wait_for_count(1, MAX_TIMEOUT_MS, _UNTRACED) as arrival:
+        with wait_for_count(1, MAX_TIMEOUT_MS, {**applied, **_UNTRACED}) as arrival:
             if _is_first_to_respond(deadline, arrival):
                 return None
             arrival.read()
@@ -165,7 +176,7 @@ def wait_for_match(
 
     # A wait that cannot succeed is the deadline. The broker extends it while a hazard holds records
     # back, and writes its error message. A test's frozen clock does not affect it.
-    with wait_for_count(_NEVER, timeout_ms, {"filter": predicate_text(matches)}) as deadline:
+    with wait_for_count(_NEVER, timeout_ms, applied) as deadline:
         if (found := find_before(deadline)) is not None:
             return found
         try:

@@ -13,6 +13,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Waits until a topic's records satisfy a condition that is evaluated in this JVM. */
 final class RecordWait {
@@ -36,11 +37,37 @@ final class RecordWait {
     this.timeout = timeout;
   }
 
+  /** Returns the first record that matches. */
+  KafkaRecord forMatch(Predicate<? super KafkaRecord> matches) {
+    KafkaRecord found = until(
+        records -> records.stream().filter(matches).findFirst(),
+        "No record in topic " + topic + " matched");
+    noteReturned(found, false);
+    return found;
+  }
+
+  /** Returns all records, once there are at least this many. */
+  List<KafkaRecord> forCount(int count) {
+    List<KafkaRecord> found = until(
+        records -> records.size() >= count ? Optional.of(records) : Optional.empty(),
+        "Topic " + topic + " did not have " + count + (count == 1 ? " record" : " records"));
+    Map<Integer, KafkaRecord> lastOfPartition = new TreeMap<>();
+    found.forEach(record -> lastOfPartition.put(record.partition(), record));
+    lastOfPartition.values().forEach(last -> noteReturned(last, true));
+    return found;
+  }
+
+  /** Makes later waits without a predicate skip the record. */
+  private void noteReturned(KafkaRecord record, boolean withEarlier) {
+    control.post(TestKafka.topicPath(topic) + "/returned", Map.of(
+        "partition", record.partition(), "offset", record.offset(), "withEarlier", withEarlier));
+  }
+
   /**
    * Calls the function with all records whenever there are new ones, until it returns a result.
    * On timeout, the error message starts with the given failure.
    */
-  <T> T until(Function<List<KafkaRecord>, Optional<T>> result, String failure) {
+  private <T> T until(Function<List<KafkaRecord>, Optional<T>> result, String failure) {
     long deadline = System.nanoTime() + timeout.toNanos();
     Optional<T> found = Optional.empty();
     if (awaitCount(1, timeout)) {

@@ -67,8 +67,9 @@ class SchemaTest {
     SchemaValue incomplete = SchemaValue.of("avro", Map.of("id", 1));
     assertFails(SamsaException.class, "subject avro", () -> kafka.produce("t", "7", incomplete));
     kafka.produce("t", "7", new byte[] {0, 0, 0, 0, 99});
-    assertFails(SamsaException.class, "schema 99, which is not", kafka.waitFor("t")::decoded);
-    assertFails(SamsaException.class, "Use decoded()", kafka.waitFor("t")::json);
-    assertFails(SamsaException.class, "no schema ID", kafka.waitFor("t")::decodedKey);
+    KafkaRecord record = kafka.waitFor("t");
+    assertFails(SamsaException.class, "schema 99, which is not", record::decoded);
+    assertFails(SamsaException.class, "Use decoded()", record::json);
+    assertFails(SamsaException.class, "no schema ID", record::decodedKey);
   }
 }

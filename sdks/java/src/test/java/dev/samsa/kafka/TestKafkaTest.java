@@ -174,12 +174,32 @@ class TestKafkaTest {
   }
 
   @Test
+  void aWaitWithoutAPredicateReturnsTheNextRecord() {
+    List.of("a", "b").forEach(value -> kafka.produce("invoices", value));
+    kafka.waitFor("invoices", record -> "b".equals(record.value()));
+    assertEquals("a", kafka.waitFor("invoices").value());
+    List.of("c", "d").forEach(value -> kafka.produce("invoices", value));
+    assertEquals(4, kafka.waitForRecords("invoices", 3).size());
+    Checks.assertFails(
+        WaitTimeoutException.class,
+        "Earlier waits have returned every record",
+        () -> kafka.waitFor("invoices", BRIEFLY));
+    kafka.produce("invoices", "e");
+    assertEquals("e", kafka.waitFor("invoices").value());
+  }
+
+  @Test
   void followsAGroupWhoseNameNeedsEncoding() {
     String group = "bill ing/+ü?%";
     kafka.produce("invoices", "a");
     try (var consumer = consumer(group, "invoices")) {
       assertEquals(1, consumer.poll(Checks.PATIENCE).count());
       kafka.waitForGroup(group);
+      kafka.waitForGroup(group, 1);
+      Checks.assertFails(
+          WaitTimeoutException.class,
+          "has 1 member instead of 2",
+          () -> kafka.waitForGroup(group, 2, BRIEFLY));
       assertEquals(1, kafka.lag(group));
       Checks.assertFails(
           WaitTimeoutException.class, "still has lag", () -> kafka.waitForNoLag(group, BRIEFLY));

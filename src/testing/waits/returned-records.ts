@@ -1,0 +1,63 @@
+// Remembers the records that a test's waits have returned, so that a wait without a predicate or
+// count can return the next one.
+import { usageFailure } from '../../../base/start-failure.ts'
+import type { Uuid } from '../../../base/uuid.ts'
+
+const MAX_ENTRIES = 1_000_000
+
+export interface RecordPlace {
+  readonly partition: number
+  readonly offset: number
+}
+
+interface ReturnedOffsets {
+  /** All records before this offset have been returned. */
+  before: number
+  readonly others: Set<number>
+}
+
+interface ReturnedOfTopic {
+  readonly id: Uuid | undefined
+  readonly partitions: Map<number, ReturnedOffsets>
+}
+
+export class ReturnedRecords {
+  readonly #topics = new Map<string, ReturnedOfTopic>()
+  readonly #idOf: (topic: string) => Uuid | undefined
+  #entries = 0
+
+  /** `idOf` returns undefined while the topic's ID is unknown, as during an outage. */
+  constructor(idOf: (topic: string) => Uuid | undefined) {
+    this.#idOf = idOf
+  }
+
+  has(topic: string, { partition, offset }: RecordPlace): boolean {
+    const offsets = this.#ofTopic(topic)?.partitions.get(partition)
+    return offsets !== undefined && (offset < offsets.before || offsets.others.has(offset))
+  }
+
+  /** With `withEarlier`, it also adds the records that precede this one in its partition. */
+  add(topic: string, place: RecordPlace, withEarlier = false): void {
+    if (!withEarlier && this.has(topic, place)) return
+    if (++this.#entries > MAX_ENTRIES)
+      throw usageFailure(`More than ${MAX_ENTRIES} waits have returned a record. Call reset().`)
+    const ofTopic = this.#ofTopic(topic) ?? { id: this.#idOf(topic), partitions: new Map() }
+    this.#topics.set(topic, ofTopic)
+    const offsets = ofTopic.partitions.get(place.partition) ?? { before: 0, others: new Set() }
+    ofTopic.partitions.set(place.partition, offsets)
+    if (withEarlier) offsets.before = Math.max(offsets.before, place.offset + 1)
+    else offsets.others.add(place.offset)
+  }
+
+  clear(): void {
+    this.#topics.clear()
+    this.#entries = 0
+  }
+
+  /** A topic that was deleted and created again has other records at the same offsets. */
+  #ofTopic(topic: string): ReturnedOfTopic | undefined {
+    const known = this.#topics.get(topic)
+    if (known?.id === undefined) return known
+    return (this.#idOf(topic) ?? known.id) === known.id ? known : undefined
+  }
+}

@@ -1,0 +1,80 @@
+// Tests that a wait without a predicate or count returns each record once, in both Node.js APIs.
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { deleteTopics } from '../../../src/client/admin/topics.ts'
+import { Clusters } from '../../../src/testing/control-port/clusters.ts'
+import { openControlPort } from '../../../src/testing/control-port/control-port.ts'
+import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
+import { startKafka } from '../../../src/testing/index.ts'
+import { remoteKafka } from '../../../src/testing/remote.ts'
+
+describe.each(['in-process', 'remote'])('%s', (kind) => {
+  let local
+  let port
+  let kafka
+  const next = async () => (await kafka.waitFor('invoices', { timeoutMs: 60_000 })).value
+
+  beforeAll(async () => {
+    local = await startKafka({ topics: { invoices: 1, wide: 3 } })
+    const address = { host: '127.0.0.1', port: 0 }
+    port = await openControlPort({ clusters: new Clusters(local) }, address, '1.0.0')
+    const controlUrl = `http://127.0.0.1:${port.address.port}`
+    const { bootstrapServers } = local
+    kafka = kind === 'remote' ? remoteKafka({ controlUrl, bootstrapServers }) : local
+  })
+  beforeEach(() => kafka.reset())
+  afterAll(async () => {
+    await port.stop()
+    await local.stop()
+  })
+
+  test('a second wait needs a second record', async () => {
+    await kafka.produce('invoices', 'a')
+    expect(await next()).toBe('a')
+    await expect(kafka.waitFor('invoices', { timeoutMs: 0 })).rejects.toThrow(
+      'Earlier waits have returned every record in topic invoices, and no other arrived within 0 ms.',
+    )
+    const second = next()
+    await kafka.produce('invoices', 'b')
+    expect(await second).toBe('b')
+  })
+
+  test('skips the results of waits with a predicate or a count, which skip nothing', async () => {
+    await kafka.produce('invoices', 'a', 'b', 'c', 'd')
+    await kafka.waitFor('invoices', ({ value }) => value === 'b')
+    await kafka.waitFor('invoices', { count: 3 })
+    expect([await next(), await next()]).toEqual(['a', 'd'])
+    expect((await kafka.waitFor('invoices', () => true)).value).toBe('a')
+    expect((await kafka.waitFor('invoices', { count: 1 })).value).toBe('a')
+  })
+
+  test('concurrent waits get different records from all partitions', async () => {
+    const values = ['a', 'b', 'c', 'd', 'e', 'f']
+    const waits = values.map(() => kafka.waitFor('wide', { timeoutMs: 60_000 }))
+    await kafka.produce('wide', values)
+    const found = await Promise.all(waits)
+    expect(new Set(found.map(({ value }) => value))).toEqual(new Set(values))
+  })
+
+  test('starts again with a test, a reset and a recreated topic, but not after an outage', async () => {
+    await kafka.produce('invoices', 'a', 'b')
+    await next()
+    fixtureOf(local).startTest('vitest')
+    expect(await next()).toBe('a')
+    await kafka.restartBroker(1)
+    expect(await next()).toBe('b')
+    await kafka.reset()
+    await kafka.produce('invoices', 'c')
+    expect(await next()).toBe('c')
+    await deleteTopics(fixtureOf(local).cluster.client(), ['invoices'])
+    await kafka.produce('invoices', 'd')
+    expect(await next()).toBe('d')
+  })
+
+  test("a wait that an earlier test has left does not take this test's record", async () => {
+    const left = local.waitFor('invoices', { timeoutMs: 60_000 })
+    fixtureOf(local).startTest('vitest')
+    await kafka.produce('invoices', 'a')
+    await left
+    expect(await next()).toBe('a')
+  })
+})
