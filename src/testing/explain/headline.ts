@@ -22,6 +22,8 @@ export interface Goal {
   /** The key that the wait's condition names. */
   readonly key?: string | undefined
   readonly nearMiss?: NearMiss | undefined
+  /** Whether the wait accepts any record that no earlier wait has returned. */
+  readonly wantsNext?: boolean
 }
 
 /** Returns the most unusual stop first. */

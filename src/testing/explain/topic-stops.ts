@@ -16,6 +16,7 @@ interface TopicGoal {
   readonly topic: string
   readonly key?: string | undefined
   readonly nearMiss?: NearMiss | undefined
+  readonly wantsNext?: boolean
 }
 
 export function topicStops(survey: Survey, readings: readonly Reading[], goal: TopicGoal): Stop[] {
@@ -80,7 +81,8 @@ function placesIn(
   // Something unusual explains the usual stops, unless it may concern another record.
   const isExplained = (followsOneRecord(survey) ? places : troubles).some(isUnusual)
   const shown = isExplained ? places.filter(isUnusual) : places
-  if (mismatch === undefined) return shown
+  // For the next record, the message already says that earlier waits have returned the others.
+  if (mismatch === undefined || goal.wantsNext === true) return shown
 
   const isMismatchExplained = goal.nearMiss === undefined ? isExplained : explainsNearMiss(troubles)
   return isMismatchExplained ? shown : [...shown, mismatch]

@@ -30,7 +30,9 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
   test('a second wait needs a second record', async () => {
     await kafka.produce('invoices', 'a')
     expect(await next()).toBe('a')
-    await expect(kafka.waitFor('invoices', { timeoutMs: 0 })).rejects.toThrow(
+    const { message } = await kafka.waitFor('invoices', { timeoutMs: 0 }).catch((error) => error)
+    expect(message).not.toContain('satisfy the wait')
+    expect(message).toContain(
       'Earlier waits have returned every record in topic invoices, and no other arrived within 0 ms.',
     )
     const second = next()
