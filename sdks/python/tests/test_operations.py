@@ -29,7 +29,7 @@ def use_everything(kafka: Kafka) -> None:
     kafka.declare_current_topics()
     kafka.create_topic("prices")
     kafka.produce("orders", "x")
-    kafka.wait_for("orders")
+    kafka.wait_for("orders", bool)
     kafka.records("orders")
     with consuming(kafka) as consume:
         consume("billing", "orders")

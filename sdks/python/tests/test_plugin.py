@@ -291,7 +291,11 @@ def test_under_samsa_run_the_fixture_uses_that_broker_and_cleans_up(project: Pro
     assert json.loads(output.splitlines()[-1]) == []
 
 
-def test_a_skipped_subtest_does_not_make_its_test_count_as_skipped(project: Project) -> None:
+def test_a_skipped_subtest_does_not_make_its_test_count_as_skipped(
+    project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # The probe ignores a pytest that a test has started.
+    monkeypatch.delenv("PYTEST_CURRENT_TEST")
     project.write(
         "test_formats.py",
         """
