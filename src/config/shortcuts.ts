@@ -118,7 +118,9 @@ export const SHORTCUTS: readonly Shortcut[] = [
   {
     name: 'age-by-arrival',
     scopes: ['development', 'fixture', 'control-port'],
-    gain: 'Records with old timestamps are kept, also after a test advances the clock.',
+    gain:
+      "Retention, rolling and compaction count from a record's arrival, which the data directory " +
+      'stores, so records with old timestamps are kept, also after a test advances the clock.',
     kafka: 'Deletes records by their timestamps.',
     values: { 'samsa.record.age': 'arrival' },
     scenario: 'old-timestamps',

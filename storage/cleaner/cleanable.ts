@@ -43,7 +43,7 @@ export function cleanablePart(
     if (segment.baseOffset < firstDirtyOffset) cleanBytes += segment.size
   }
   for (const { baseOffset, size } of sealed) if (baseOffset < limit) dirtyBytes += size
-  const isOverdue = sealed.some((segment) => isOlder(log, segment, now - lag.maxCompactionLagMs))
+  const isOverdue = sealed.some((segment) => exceedsMaxLag(log, segment, lag, now))
   return { firstDirtyOffset, upTo: limit, cleanBytes, dirtyBytes, isOverdue }
 }
 
@@ -71,13 +71,15 @@ function firstWithinMinLag(
   return sealed.find((segment) => newestTime(segment, log.context(), now) > oldest)
 }
 
-function isOlder(log: Log, segment: Segment, limit: number): boolean {
+function exceedsMaxLag(
+  log: Log,
+  segment: Segment,
+  { maxCompactionLagMs }: CompactionLag,
+  now: number,
+): boolean {
+  const limit = now - maxCompactionLagMs
   if (limit <= 0) return false
-  const context = log.context()
-  if (context.limits.agesByArrival === true) {
-    const { firstArrivedMs } = segment
-    return (firstArrivedMs >= 0 ? firstArrivedMs : newestTime(segment, context, limit)) < limit
-  }
+  if (log.limits.agesByArrival === true) return segment.sinceFirstArrivalMs() > maxCompactionLagMs
   const first = segment.firstBatchTimestamp() ?? 0
   return first > 0 && first < limit
 }

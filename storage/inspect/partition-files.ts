@@ -1,4 +1,5 @@
 // Classifies the file names in a partition's directory, without opening any file.
+import { ARRIVALS_FILE } from '../log/arrivals-file.ts'
 import { LEADER_EPOCH_CHECKPOINT } from '../log/epochs.ts'
 import { DAMAGE_MARKER, PARTITION_METADATA } from '../directory/identity.ts'
 import * as names from '../segment/segment-file.ts'
@@ -21,6 +22,7 @@ const FIXED_NAMES: ReadonlySet<string> = new Set([
   PARTITION_METADATA,
   LEADER_EPOCH_CHECKPOINT,
   DAMAGE_MARKER,
+  ARRIVALS_FILE,
   'quorum-state',
 ])
 

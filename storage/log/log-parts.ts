@@ -4,6 +4,7 @@ import type { Uuid } from '../../base/uuid.ts'
 import { ProducerStateManager } from '../producers/producer-state.ts'
 import { contextOf, type LogContext, type LogSettings } from '../segment/log-context.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
+import type { StoredArrivals } from './arrivals.ts'
 import { CleanedPart } from './cleaned-part.ts'
 import { DirectorySync } from './directory-sync.ts'
 import type { LeaderEpochs } from './epochs.ts'
@@ -52,6 +53,7 @@ export interface LogParts {
   readonly segments: SegmentList
   readonly offsets: LogOffsets
   readonly leaderEpochs: LeaderEpochs
+  readonly arrivals: StoredArrivals
   readonly producerState: ProducerStateManager
   /** The newest batches, in memory. */
   readonly arena: TailArena
@@ -93,6 +95,7 @@ export function openParts(options: PartsOptions): LogParts & { readonly isChange
       gapFrom: loaded.gapFrom,
     },
     leaderEpochs: epochs,
+    arrivals: loaded.arrivals,
     producerState,
     arena: new TailArena(options.tail),
     roller,

@@ -20,6 +20,7 @@ import { IncompleteSwapError, SegmentSwap } from '../segment/segment-swap.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { KeptMemory } from '../segment/tail-cache.ts'
 import type { AbortedTxn } from '../segment/txn-index.ts'
+import type { ArrivalEntry } from './arrivals-file.ts'
 import type { SyncWaiter } from './background-sync.ts'
 import type { CleanedPart } from './cleaned-part.ts'
 import { writeActiveFiles, writeOutdatedIndexes } from './derived-files.ts'
@@ -195,6 +196,16 @@ export class Log {
 
   expireProducers(afterMs = this.#options.producerIdExpirationMs): void {
     this.#producerState.expire(this.#segments, afterMs)
+  }
+
+  /** Returns when the written records arrived, by ranges of offsets. */
+  arrivals(): ArrivalEntry[] {
+    return this.#parts.arrivals.entries(this.#offsets.writtenEndOffset)
+  }
+
+  /** Stores new arrival times. After a crash, unstored records count as arriving at the open. */
+  storeArrivals(): void {
+    if (this.#state === 'open') this.#parts.arrivals.store(this.#offsets.writtenEndOffset)
   }
 
   // Append and write
@@ -496,6 +507,7 @@ export class Log {
     if (upTo === 'done') this.#truncation = undefined
     this.#state = 'open'
     this.#syncer.advancePromisedEnd()
+    this.storeArrivals()
   }
 
   // Replace segments with a cleaned one
@@ -684,6 +696,7 @@ export class Log {
       if (this.#isChanged) writeActiveFiles(this.#parts, this.#truncation === undefined)
       this.#isChanged = false
       writeOutdatedIndexes(this.#parts)
+      this.storeArrivals()
     } catch (error) {
       return error
     }

@@ -3,6 +3,8 @@
 // shutdown it checks every batch from the segment that holds the recovery point onward
 // (segment-recovery.ts). After a clean shutdown it checks only the last batches.
 import { checkBatch } from '../../protocol/records/batch.ts'
+import { StoredArrivals } from './arrivals.ts'
+import { ARRIVALS_FILE } from './arrivals-file.ts'
 import { LEADER_EPOCH_CHECKPOINT, type LeaderEpochs } from './epochs.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { codeOf } from '../fs/fs-error.ts'
@@ -26,6 +28,7 @@ const SCAN_WINDOW_BYTES = 64 * 1024
 export interface LoadedLog {
   readonly segments: SegmentList
   readonly epochs: LeaderEpochs
+  readonly arrivals: StoredArrivals
   readonly logStartOffset: number
   readonly logEndOffset: number
   readonly recoveryPoint: number
@@ -55,7 +58,7 @@ export function loadLog(
     // The checkpoint of a damaged log also says 0 if its recovery point was unknown.
     const isPointUnknown = stop.recoveryPoint === 0 && files.includes(DAMAGE_MARKER)
     loader = new LogLoader(context, isPointUnknown ? { ...stop, recoveryPoint: undefined } : stop)
-    return open(loader, {
+    return open(context, loader, {
       stop,
       files,
       fileNames: fileNames ?? [],
@@ -78,13 +81,15 @@ interface DirectoryContents {
   readonly hasDirectory: boolean
 }
 
-function open(loader: LogLoader, found: DirectoryContents): LoadedLog {
+function open(context: LogContext, loader: LogLoader, found: DirectoryContents): LoadedLog {
   const { stop, files, fileNames, producers, hasDirectory } = found
   const end = loader.load(files)
   if (fileNames.some((name) => isTruncatedSegment(name, end))) loader.syncDirectory()
   const { segments, epochs } = loader
   const logStartOffset = Math.max(stop.logStartOffset, segments.first().baseOffset)
   epochs.truncateFromStart(logStartOffset)
+  const arrivals = new StoredArrivals(context, segments, epochs)
+  arrivals.load({ logStartOffset, logEndOffset: end }, files.includes(ARRIVALS_FILE))
   producers.found(names.offsetsInNames(files, names.SNAPSHOT_SUFFIX), segments)
   const { rescannedFrom: rescanned, hasProducers } = loader.recovery
   const silent = hasProducers ? Infinity : rescanned
@@ -101,6 +106,7 @@ function open(loader: LogLoader, found: DirectoryContents): LoadedLog {
     indexPaths,
     segments,
     epochs,
+    arrivals,
     logStartOffset,
     logEndOffset: end,
     recoveryPoint:

@@ -4,7 +4,7 @@
 //
 // The rules are Apache Kafka's. A segment's age comes from its largest timestamp, or from its
 // file's modification time if no record has one. The active segment is deleted too once all its
-// records have expired.
+// records have expired. With `agesByArrival`, the age comes from the segment's last arrival.
 import type { FileSystem } from '../fs/fs.ts'
 import type { LogLimits } from '../segment/log-context.ts'
 import { LogFailure } from '../segment/log-failure.ts'

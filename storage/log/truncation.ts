@@ -128,6 +128,7 @@ export function* truncateSteps(parts: LogParts, offset: number): TruncationSteps
 function* truncateFilesSteps(parts: LogParts, offset: number): TruncationSteps {
   const { context, segments, offsets, producerState } = parts
   hideRecordsFrom(parts, offset)
+  parts.arrivals.truncating(offset)
   yield* removeSegmentsSteps(parts, segments.removeAfter(segments.floor(offset)))
   const active = segments.active()
   const position = active.positionOf(offset)
@@ -144,6 +145,7 @@ export function* truncateFullySteps(parts: LogParts, offset: number): Truncation
   const { context, segments, offsets, directory, leaderEpochs } = parts
   hideRecordsFrom(parts, offset)
   offsets.logStartOffset = offsets.recoveryPoint = offsets.promisedEndOffset = offset
+  parts.arrivals.truncating(0)
   const segment = Segment.create(context, offset)
   yield* removeSegmentsSteps(parts, segments.replaceAll(segment))
   directory.make()

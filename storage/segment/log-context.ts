@@ -4,6 +4,7 @@ import type { Clock } from '../../base/clock.ts'
 import { getOrCreate } from '../../base/maps.ts'
 import { randomBelow, type Random } from '../../base/random.ts'
 import type { FileSystem } from '../fs/fs.ts'
+import { ArrivalClock } from './arrival-clock.ts'
 import { FileRemovals } from './file-removals.ts'
 import { IndexBudget } from './segment-indexes.ts'
 import type { LogReport } from './log-failure.ts'
@@ -47,6 +48,7 @@ export interface LogContext {
   readonly names: SharedDirectorySync
   readonly onRoll?: RollListener | undefined
   readonly clock: Clock
+  readonly arrivalClock: ArrivalClock
   readonly random: Random
   readonly tail: TailCache
   readonly removals: FileRemovals
@@ -83,6 +85,7 @@ export function contextOf(settings: LogSettings): LogContext {
     onRoll,
     removals: settings.removals ?? new FileRemovals(clock),
     clock,
+    arrivalClock: new ArrivalClock(clock),
     random,
     tail,
     report: settings.report ?? (() => undefined),

@@ -73,6 +73,7 @@ export interface LogReport {
     | 'log emptied'
     | 'clean-up failed'
     | 'snapshot not written'
+    | 'arrival times not stored'
   /** Byte position in the file, if there is one. */
   readonly position?: number
   readonly lostBytes?: number

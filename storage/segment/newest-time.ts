@@ -3,16 +3,16 @@ import type { LogContext } from './log-context.ts'
 import type { Segment } from './segment.ts'
 
 /**
- * Returns the segment's largest timestamp, or the time of its last write if `agesByArrival` is set.
- * If that value is unknown, returns the file's modification time, or `now` if there is no file.
- * A copied file can have an old modification time, so a later timestamp counts instead.
+ * Returns the segment's largest timestamp. If no record has one, returns the file's modification
+ * time, or `now` if there is no file. With `agesByArrival`, returns the time that is as long before
+ * `now` as the segment's last arrival.
  */
 export function newestTime(
   segment: Segment,
   { fs, limits }: Pick<LogContext, 'fs' | 'limits'>,
   now: number,
 ): number {
-  const newest = limits.agesByArrival === true ? segment.arrivedMs : segment.maxTimestamp()
-  if (newest >= 0) return newest
-  return Math.max(fs.stat(segment.path)?.mtimeMs ?? now, segment.maxTimestamp())
+  if (limits.agesByArrival === true) return now - segment.sinceLastArrivalMs()
+  const newest = segment.maxTimestamp()
+  return newest >= 0 ? newest : (fs.stat(segment.path)?.mtimeMs ?? now)
 }

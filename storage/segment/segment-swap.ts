@@ -189,7 +189,9 @@ export class SegmentSwap {
     const { baseOffset, size: bytes, hasTxnIndex } = this.#cleaned
     const found = { bytes, hasTxnIndex, nameSuffix: names.SWAP_SUFFIX }
     const segment = Segment.existing(this.#context, baseOffset, found)
-    segment.arrivedMs = this.#old.at(-1)!.arrivedMs
+    const filled = this.#old.filter(({ size }) => size > 0)
+    segment.firstArrivalMs = filled[0]?.firstArrivalMs ?? -1
+    segment.lastArrivalMs = filled.at(-1)?.lastArrivalMs ?? -1
     this.#log.exchange(this.#old, [segment])
     this.#segment = segment
     return segment

@@ -81,12 +81,12 @@ export class Segment implements IndexOwner {
   /** The largest timestamp. undefined if not read yet, or -1 if no record has a timestamp. */
   #maxTimestamp: number | undefined
   /**
-   * The wall-clock time of the last write of appended records by this process, or -1 if there was
-   * none. A compacted segment inherits the value of the last segment that it replaces.
+   * When the first records were written, by the log's ArrivalClock, or -1 if there were none. The
+   * time survives compaction and restarts (log/arrivals.ts).
    */
-  arrivedMs = -1
-  /** Like `arrivedMs`, but of the first such write. */
-  firstArrivedMs = -1
+  firstArrivalMs = -1
+  /** Like `firstArrivalMs`, but of the last records. */
+  lastArrivalMs = -1
   /** Last offset of the batch with the largest timestamp. */
   #offsetOfMaxTimestamp = -1
 
@@ -185,9 +185,14 @@ export class Segment implements IndexOwner {
 
   /**
    * Returns the segment's age: `messageTimestamp` minus the first batch's timestamp. If the first
-   * batch has no timestamp, or either is beyond 2^53, returns the time since `#createdMs`.
+   * batch has no timestamp, or either is beyond 2^53, returns the time since `#createdMs`. With
+   * `agesByArrival`, timestamps do not count.
    */
   #ageMs(messageTimestamp: number): number {
+    if (this.#context.limits.agesByArrival === true) {
+      // The batches of one write arrive together, so only the first of them reads the clock.
+      return this.size > this.writtenSize ? 0 : this.sinceFirstArrivalMs()
+    }
     const first = this.firstBatchTimestamp() ?? -1
     const age = messageTimestamp - first
     return first >= 0 && Number.isFinite(age) ? age : this.#context.clock.now() - this.#createdMs
@@ -225,8 +230,8 @@ export class Segment implements IndexOwner {
    */
   write(from: Uint8Array, start: number, end: number): void {
     this.#file.write(from, start, end)
-    this.arrivedMs = this.#context.clock.now()
-    if (this.firstArrivedMs === -1) this.firstArrivedMs = this.arrivedMs
+    this.lastArrivalMs = this.#context.arrivalClock.now()
+    if (this.firstArrivalMs === -1) this.firstArrivalMs = this.lastArrivalMs
   }
 
   /** Writes the first `bytes` of `from` in the background. Only one write may run at a time. */
@@ -350,6 +355,17 @@ export class Segment implements IndexOwner {
   }
 
   // Timestamps
+
+  /** Returns 0 if no record has been written. */
+  sinceFirstArrivalMs(): number {
+    return this.firstArrivalMs === -1 ? 0 : this.#context.arrivalClock.now() - this.firstArrivalMs
+  }
+
+  /** Returns 0 while records wait to be written, and Infinity if there are no records. */
+  sinceLastArrivalMs(): number {
+    if (this.size === 0) return Infinity
+    return this.size > this.writtenSize ? 0 : this.#context.arrivalClock.now() - this.lastArrivalMs
+  }
 
   /** Largest timestamp, -1 when no record has one. */
   maxTimestamp(): number {
@@ -648,6 +664,7 @@ export class Segment implements IndexOwner {
       // The segment is now empty, so its age is measured from this moment.
       this.#createdMs = this.#context.clock.now()
       this.#firstTimestamp = undefined
+      this.firstArrivalMs = this.lastArrivalMs = -1
     }
     if (this.writtenSize > position) {
       this.#file.discardFrom(position)

@@ -2,6 +2,7 @@
 // provide. The module is loaded on the first query.
 import type { Node } from '../handlers/dispatch/node.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
+import type { LogLimits } from '../../../storage/segment/log-context.ts'
 import type { Segment } from '../../../storage/segment/segment.ts'
 import type { ReplicationManager } from '../partition/replication-manager.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
@@ -161,14 +162,14 @@ function segmentsOf(
       segments: segments.map((segment) => ({
         baseOffset: segment.baseOffset,
         bytes: segment.size,
-        changedAt: changedAt(fs, segment),
+        changedAt: changedAt(fs, segment, partition.log.limits),
       })),
     }
   }
   return { nodeId: node.id, partitions }
 }
 
-function changedAt(fs: FileSystem, segment: Segment): number {
-  if (segment.arrivedMs !== -1) return segment.arrivedMs
+function changedAt(fs: FileSystem, segment: Segment, limits: LogLimits): number {
+  if (limits.agesByArrival === true && segment.lastArrivalMs !== -1) return segment.lastArrivalMs
   return fs.stat(segment.path)?.mtimeMs ?? 0
 }

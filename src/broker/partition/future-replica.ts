@@ -1,6 +1,7 @@
 // A future replica: the copy of a partition's log that is built in another log directory during a
 // move (KIP-113). It appends whole batches like a follower, and starts over if the source is
 // truncated or retention deletes records that were not copied yet.
+import { writeArrivals } from '../../../storage/log/arrivals-file.ts'
 import { LEADER_EPOCH_CHECKPOINT } from '../../../storage/log/epochs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { syncFile, writeFile } from '../../../storage/fs/whole-file.ts'
@@ -30,6 +31,7 @@ export class FutureReplica {
       (batch) => {
         if (isFirst && batch.baseOffset < log.logEndOffset) this.#startAt(batch.baseOffset)
         isFirst = false
+        if (source.limits.agesByArrival === true) this.#rollLike(source, batch.baseOffset)
         log.append(batch.buffer, batch.start, batch.start + batch.sizeInBytes, Infinity)
         bytes += batch.sizeInBytes
       },
@@ -57,7 +59,20 @@ export class FutureReplica {
     const path = join(directory, LEADER_EPOCH_CHECKPOINT)
     writeFile(fs, path, Buffer.from(source.leaderEpochs.format()))
     syncFile(fs, path)
+    if (source.limits.agesByArrival === true) writeArrivals(fs, directory, source.arrivals())
     fs.syncDirectory(directory)
+  }
+
+  /**
+   * Rolls if the batch at `offset` is the first of a segment in the source. Otherwise old records
+   * would share a segment with newer ones, and be kept as long as those.
+   */
+  #rollLike(source: Log, offset: number): void {
+    const segments = source.segments()
+    const { baseOffset } = segments.at(segments.floor(offset))!
+    if (baseOffset < this.log.logEndOffset || this.log.segments().active().size === 0) return
+    const failure = this.log.roll(baseOffset)
+    if (failure !== undefined) throw failure
   }
 
   #restart(source: Log): void {

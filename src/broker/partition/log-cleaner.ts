@@ -7,9 +7,7 @@
 //
 // Unlike Apache Kafka's cleaner, this one compacts one log at a time, ignores log.cleaner.threads
 // and merges at most 100 segments into one. A failed compaction is retried after 15 seconds, and
-// the delay doubles up to one hour, whereas Apache Kafka skips the log until a restart. A compacted
-// segment's modification time is that of the compaction and not of the original segment, which
-// affects only records without a timestamp, and samsa.record.age=arrival after a restart.
+// the delay doubles up to one hour, whereas Apache Kafka skips the log until a restart.
 import { assert } from '../../../base/assert.ts'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'

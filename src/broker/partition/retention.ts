@@ -1,7 +1,8 @@
 // Applies retention to all partitions. A round has three phases, each run in time slices to keep
 // ticks short: advance the log start offsets, checkpoint them, and delete the segment files. With
 // this order, a crash during the deletion does not bring back records below a checkpointed start
-// offset. storage/log/retention.ts decides which segments have expired.
+// offset. storage/log/retention.ts decides which segments have expired. A round also stores
+// the arrival times of new records.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { joinShortened } from '../../../base/number-text.ts'
@@ -162,6 +163,7 @@ export class Retention {
 
   #applyRetention(partition: Partition, round: Round): 'more' | 'done' {
     if (partition.log.state !== 'open') return 'done'
+    partition.log.storeArrivals()
     const expired = partition.applyRetention(SEGMENTS_PER_STEP)
     if (expired instanceof LogFailure) {
       // If the active segment could not be rolled for lack of a resource such as disk space, resume

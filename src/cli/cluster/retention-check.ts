@@ -10,7 +10,8 @@ import { parsePartitionDirectory } from '../../../storage/directory/removal.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { scanHeaders } from '../../../storage/segment/batch-scan.ts'
+import { readArrivals } from '../../../storage/log/arrivals-file.ts'
+import { scanHeaders, type VisitBatch } from '../../../storage/segment/batch-scan.ts'
 import {
   LOG_SUFFIX,
   offsetsInNames,
@@ -56,6 +57,13 @@ interface Retention {
  * age is measured by timestamp, but not when it is measured by arrival.
  */
 type Cause = 'time' | 'size' | 'timestamps'
+
+interface SegmentFile {
+  readonly path: string
+  readonly mtimeMs: number
+  /** The base offset of the next segment, if there is one. */
+  readonly nextBase: number | undefined
+}
 
 interface Loss {
   readonly topic: string
@@ -209,12 +217,12 @@ function causesOfLoss(
       if ((bases[i + 1] ?? Infinity) <= logStartOffset) return []
       const path = join(directory, segmentFileName(base, LOG_SUFFIX))
       const stat = fs.stat(path)
-      return stat === undefined || stat.size === 0 ? [] : { path, ...stat }
+      return stat === undefined || stat.size === 0 ? [] : { path, nextBase: bases[i + 1], ...stat }
     })
     if (oldest === undefined) return []
     const causes: Cause[] = []
     if (newer.reduce((sum, { size }) => sum + size, 0) >= retention.bytes) causes.push('size')
-    if (isNewlyExpired(machine, oldest, retention)) {
+    if (isNewlyExpired(machine, directory, oldest, retention)) {
       causes.push(retention.isTimeStored ? 'timestamps' : 'time')
     }
     return causes
@@ -227,19 +235,24 @@ function causesOfLoss(
 
 /**
  * Whether the segment would exceed the retention time. If that time also applied before the
- * settings changed (`isTimeStored`), returns false for a file that is older than it, because the
- * file would have been deleted in any case.
+ * settings changed (`isTimeStored`), returns false for a segment that arrived before it, because the
+ * segment would have been deleted in any case.
  */
 function isNewlyExpired(
   { fs, clock }: Machine,
-  segment: { readonly path: string; readonly mtimeMs: number },
+  directory: string,
+  segment: SegmentFile,
   { ms, isTimeStored, agesByArrival }: Retention,
 ): boolean {
   if (ms === Infinity) return false
   const cutoff = clock.now() - ms
   const isOldFile = segment.mtimeMs < cutoff
-  if (isTimeStored && isOldFile) return false
-  if (agesByArrival && !isOldFile) return false
+  const arrivals = readArrivals(fs, directory)
+  const endOffset = arrivals === undefined ? 0 : (segment.nextBase ?? endOffsetOf(fs, segment.path))
+  // Records without a stored arrival count as arriving at the next start.
+  const arrivalMs = arrivals?.find((entry) => entry.endOffset >= endOffset)?.lastMs ?? Infinity
+  if (agesByArrival) return !isTimeStored && arrivalMs < cutoff
+  if (isTimeStored && (arrivals === undefined ? isOldFile : arrivalMs < cutoff)) return false
   const timestamp = largestTimestamp(fs, segment.path, cutoff)
   // A segment without timestamps is as old as its file.
   return timestamp < 0 ? isOldFile : timestamp < cutoff
@@ -249,14 +262,26 @@ const WINDOW_BYTES = 64 * 1024
 
 /** Returns -1 if no batch has a timestamp. Stops at the first timestamp that reaches `enough`. */
 function largestTimestamp(fs: FileSystem, path: string, enough: number): number {
+  let largest = -1
+  scanFile(fs, path, (batch) => {
+    largest = Math.max(largest, batch.maxTimestamp)
+    return largest < enough
+  })
+  return largest
+}
+
+function endOffsetOf(fs: FileSystem, path: string): number {
+  let end = 0
+  scanFile(fs, path, (batch) => {
+    end = batch.nextOffset
+  })
+  return end
+}
+
+function scanFile(fs: FileSystem, path: string, visit: VisitBatch): void {
   const file = fs.open(path, 'read')
   try {
-    let largest = -1
-    scanHeaders(file, { from: 0, to: file.size() }, Buffer.allocUnsafe(WINDOW_BYTES), (batch) => {
-      largest = Math.max(largest, batch.maxTimestamp)
-      return largest < enough
-    })
-    return largest
+    scanHeaders(file, { from: 0, to: file.size() }, Buffer.allocUnsafe(WINDOW_BYTES), visit)
   } finally {
     file.close()
   }

@@ -34,7 +34,9 @@ test('the recording has every removed version', () => {
 })
 
 test('samsa.like=3.9 responds as Apache Kafka 3.9.2 does', async () => {
-  const set = Object.entries({ ...config, 'samsa.like': '3.9' }).map((pair) => pair.join('='))
+  // The recording rolls segments by timestamps.
+  const own = { 'samsa.like': '3.9', 'samsa.record.age': 'timestamp' }
+  const set = Object.entries({ ...config, ...own }).map((pair) => pair.join('='))
   const harness = await BrokerHarness.start({ set })
   for (const exchange of exchanges) {
     const response = send(harness, exchange)

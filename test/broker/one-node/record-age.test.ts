@@ -36,12 +36,22 @@ test('without shortcuts, an old record is deleted at once', async () => {
   expect(isKeptAfter(harness, HOUR_MS / 2)).toBe(false)
 })
 
-test('a recent record is kept although its file has an old modification time', async () => {
-  const harness = await withRecord(0, 'samsa.record.age=arrival')
+test.each([1, 2 ** 42])('a copy with the file time %d keeps the arrival time', async (mtimeMs) => {
+  const harness = await withRecord(1000 * HOUR_MS)
+  harness.advance(HOUR_MS)
   await harness.stop()
+  harness.memory.setModifiedTime(SEGMENT, mtimeMs)
+  await harness.start()
+  expect([isKeptAfter(harness, HOUR_MS / 2), isKeptAfter(harness, HOUR_MS)]).toEqual([true, false])
+})
+
+test('a retention check stores the arrival time, so that a crash does not extend it', async () => {
+  const harness = await withRecord(1000 * HOUR_MS)
+  harness.advance(HOUR_MS)
+  harness.crash()
   harness.memory.setModifiedTime(SEGMENT, 1)
   await harness.start()
-  expect([isKeptAfter(harness, HOUR_MS), isKeptAfter(harness, 2 * HOUR_MS)]).toEqual([true, false])
+  expect([isKeptAfter(harness, HOUR_MS / 2), isKeptAfter(harness, HOUR_MS)]).toEqual([true, false])
 })
 
 test("a transaction marker has the broker's time, as in Apache Kafka", async () => {

@@ -320,7 +320,8 @@ test('deletes one slice of segments per tick until the log fails', () => {
 
 test('reports a log that cannot be resumed after its roll hit a full disk', () => {
   const failure = new LogFailure('/t-0', 'write', new FsError('ENOSPC', 'write', '/t-0/1.log'))
-  const partition = { log: { state: 'open', resume: () => failure }, applyRetention: () => failure }
+  const log = { state: 'open', resume: () => failure, storeArrivals: () => undefined }
+  const partition = { log, applyRetention: () => failure }
   const [note, touched] = [vi.fn(), vi.fn()]
   const retention = new Retention({ clock: new VirtualClock(), note, touched } as never)
   retention.run([partition as never], () => undefined)

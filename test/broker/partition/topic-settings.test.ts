@@ -23,7 +23,7 @@ let bench: BrokerHarness
 let link: RawLink
 
 beforeEach(async () => {
-  bench = await BrokerHarness.start()
+  bench = await BrokerHarness.start({ set: ['samsa.record.age=timestamp'] })
   link = bench.link()
   createTopic(link, 't')
   append(link, 't', ['first'])

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
+import { readArrivals, writeArrivals } from '../../../storage/log/arrivals-file.ts'
 import { cluster } from '../../../src/cli/cluster/command.ts'
 import { moveIntoNode } from '../../../src/cli/cluster/grow.ts'
 import { retentionChangeFindings, startFindings } from '../../../src/cli/cluster/new-settings.ts'
@@ -127,7 +128,12 @@ async function brokerWithOldRecords(prepare = (_link) => {}, { areFilesNew = fal
   prepare(link)
   await bench.stop()
   for (const name of areFilesNew ? [] : Object.keys(topics).filter((one) => one !== 'empty')) {
-    bench.memory.setModifiedTime(`${DATA}/${name}-0/00000000000000000000.log`, START_TIME)
+    const directory = `${DATA}/${name}-0`
+    bench.memory.setModifiedTime(`${directory}/00000000000000000000.log`, START_TIME)
+    if (name === 'recent') continue
+    const old = { firstMs: START_TIME, lastMs: START_TIME }
+    const arrivals = readArrivals(bench.memory, directory)!.map((entry) => ({ ...entry, ...old }))
+    writeArrivals(bench.memory, directory, arrivals)
   }
   return bench
 }
