@@ -46,6 +46,7 @@ export function openMetadata(
       ...limits.log,
       segmentBytes: config.get('metadata.log.segment.bytes'),
       preallocate: false,
+      agesByArrival: false,
     },
     snapshotBytes: config.get('metadata.log.max.record.bytes.between.snapshots'),
     snapshotIntervalMs: config.get('metadata.log.max.snapshot.interval.ms'),
