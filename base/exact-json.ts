@@ -81,16 +81,25 @@ function unusedMark(json: string): string {
  * `rewrite` receives each string with its quotes.
  */
 export function compactJson(text: string, rewrite = (quoted: string) => quoted): string {
+  return withStrings(text, rewrite, (between) => between.replaceAll(/\s+/g, ''))
+}
+
+/** Rewrites each string of valid JSON, with its quotes, and the text between the strings. */
+export function withStrings(
+  text: string,
+  rewrite: (quoted: string) => string,
+  rewriteRest = (between: string) => between,
+): string {
   const parts: string[] = []
   let joined = ''
   let at = 0
   for (let quote = text.indexOf('"'); quote !== -1; quote = text.indexOf('"', at)) {
     const end = endOfString(text, quote)
-    parts.push(text.slice(at, quote).replaceAll(/\s+/g, ''), rewrite(text.slice(quote, end)))
+    parts.push(rewriteRest(text.slice(at, quote)), rewrite(text.slice(quote, end)))
     at = end
     if (parts.length >= MAX_UNJOINED_PARTS) joined += parts.splice(0).join('')
   }
-  return joined + parts.join('') + text.slice(at).replaceAll(/\s+/g, '')
+  return joined + parts.join('') + rewriteRest(text.slice(at))
 }
 
 /** Indents valid JSON by two spaces per level. Numbers are not reformatted. */

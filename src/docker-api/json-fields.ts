@@ -1,18 +1,17 @@
 // Reads the fields of a Docker API request. A missing or null field is empty, and a field of the
 // wrong type throws RestError.
-import { isTooDeep, TOO_DEEP } from '../../base/json-nesting.ts'
 import { ownValue } from '../../base/own-value.ts'
 import { RestError } from '../net/rest/exchange.ts'
+import { parseJsonBody } from '../net/rest/json-body.ts'
 
 export type Fields = Readonly<Record<string, unknown>>
 
 export function parseFields(text: string, name: string): Fields {
-  if (isTooDeep(text)) throw new RestError(400, `Invalid ${name}: ${TOO_DEEP}.`)
   let value: unknown
   try {
-    value = text.trim() === '' ? null : JSON.parse(text)
-  } catch {
-    throw invalid(name, 'JSON')
+    value = text.trim() === '' ? null : parseJsonBody(Buffer.from(text)).value
+  } catch (error) {
+    throw (error as RestError).status === 400 ? invalid(name, 'JSON') : error
   }
   return asFields(value, name)
 }

@@ -26,7 +26,10 @@ const sharedHeader = Uint8Array.of(0x28, 0xb5, 0x2f, 0xfd, 0, 0)
 /** Compresses to one frame. */
 export function zstdCompress(bytes: Uint8Array, level = 3): Uint8Array {
   const { constants, zstdCompressSync } = zlib()
-  return zstdCompressSync(bytes, { params: { [constants.ZSTD_c_compressionLevel]: level } })
+  const { ZSTD_c_compressionLevel: levelKey, ZSTD_c_targetLength: lengthKey } = constants
+  // Node takes -1 for "not set". Negative levels differ only in their target length.
+  const params = level === -1 ? { [levelKey]: -2, [lengthKey]: 1 } : { [levelKey]: level }
+  return zstdCompressSync(bytes, { params })
 }
 
 interface Frame {

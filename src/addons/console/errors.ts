@@ -3,6 +3,7 @@
 import { isError } from '../../../base/built-in-types.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { ClientError, CLOSED_BY_SERVER, isMemoryFull, KafkaError } from '../../client/errors.ts'
+import { RestError } from '../../net/rest/exchange.ts'
 import { PeerError } from '../../net/peer.ts'
 import { type ErrorResponse, UNKNOWN_OUTCOME } from './contract.ts'
 import { InvalidSearch } from '../record-search/invalid-search.ts'
@@ -63,7 +64,7 @@ const HINTS: Readonly<Record<string, string>> = {
 }
 
 export function statusOf(error: unknown): number {
-  if (error instanceof ConsoleError) return error.status
+  if (error instanceof ConsoleError || error instanceof RestError) return error.status
   if (error instanceof KafkaError) return error.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? 404 : 409
   if (error instanceof ClientError || error instanceof PeerError) return 502
   if (error instanceof RegistryError) return error.status === 404 ? 404 : 502
@@ -80,7 +81,7 @@ export function errorResponseOf(error: unknown): ErrorResponse {
 
 export function errorMessageOf(error: unknown): string {
   if (error instanceof ConsoleError || error instanceof InvalidSearch) return error.message
-  if (isSchemaError(error)) return error.message
+  if (error instanceof RestError || isSchemaError(error)) return error.message
   if (error instanceof KafkaError) {
     const hint = isMemoryFull(error) ? undefined : HINTS[error.code]
     return `${capitalize(error.message)}.${hint === undefined ? '' : ` ${hint}`}`

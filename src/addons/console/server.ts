@@ -2,7 +2,6 @@
 // and downloads. It rejects requests for other host names and, except for page navigations,
 // requests from other web sites.
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import {
   endResponse,
@@ -11,6 +10,7 @@ import {
   readBody,
   writePart,
 } from '../../net/http-messages.ts'
+import { parseJsonBody } from '../../net/rest/json-body.ts'
 import { mayBeJson, crossOriginError } from '../../net/cross-origin.ts'
 import { addressOf, ClusterSession, type ConsoleOptions } from './cluster-session.ts'
 import { calls } from './calls.ts'
@@ -250,14 +250,8 @@ async function bodyOf(request: IncomingMessage, response: ServerResponse): Promi
   const bytes = await readBody(request, response, MAX_BODY_BYTES)
   if (bytes === undefined)
     throw new ConsoleError('The request body exceeds the limit of 256 MB.', 413)
-  const text = bytes.toString()
-  if (isTooDeep(text)) throw new ConsoleError(`Invalid request body: ${TOO_DEEP}.`, 400)
-  try {
-    const body = JSON.parse(text) as unknown
-    if (typeof body === 'object' && body !== null) return body
-  } catch {
-    // The error is thrown below.
-  }
+  const { value } = parseJsonBody(bytes)
+  if (typeof value === 'object' && value !== null) return value
   throw new ConsoleError('The request body must be a JSON object.', 400)
 }
 

@@ -3,11 +3,11 @@
 import {
   flagOf,
   json,
-  jsonBodyOf,
   RestError,
   type RestResponse,
   type RestRequest,
 } from '../../net/rest/exchange.ts'
+import { jsonBodyOf } from '../../net/rest/json-body.ts'
 import { router } from '../../net/rest/routes.ts'
 import { type Catalog, idKey, LATEST, targetOf, type Version } from './catalog.ts'
 import type { Change } from './changes.ts'

@@ -2,6 +2,7 @@
 // name the field. As in Confluent's proxy, 1 and "1" are equivalent, and null is the same as a
 // missing field.
 import { startOf } from '../../../base/printable.ts'
+import { parseJsonBody } from '../../net/rest/json-body.ts'
 import { describeJson, type Json, JsonNumber, type JsonObject } from '../registry/formats/json.ts'
 import { parseJson } from '../registry/formats/json.ts'
 import { reject } from './call.ts'
@@ -11,7 +12,6 @@ const MAX_INT32 = 2 ** 31 - 1
 const MAX_STRING_BYTES = 32_767
 /** The limit of each array that the proxy reads item by item, such as `records`. */
 const MAX_ITEMS = 50_000
-const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
 /**
  * A JSON object from a request. Its methods throw RestError with status 400 for an invalid value
@@ -37,12 +37,8 @@ export class Fields {
 
   /** Parses an optional body. Returns undefined if it is empty or null. */
   static ofAny(body: Uint8Array): Fields | undefined {
-    let json: Json
-    try {
-      json = body.length === 0 ? null : parseJson(UTF8.decode(body))
-    } catch (error) {
-      reject(400, `The body is not valid JSON: ${(error as Error).message}.`)
-    }
+    if (body.length === 0) return undefined
+    const json = parseJsonBody(body, parseJson).value
     return json === null ? undefined : new Fields(json, '')
   }
 

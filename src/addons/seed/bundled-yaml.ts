@@ -1,3 +1,13 @@
 // This module is built as dist/yaml.cjs, and loaded only to read or write a seed folder.
-export { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument, stringify, visit } from 'yaml'
+export {
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  Lexer,
+  LineCounter,
+  parseDocument,
+  stringify,
+  visit,
+} from 'yaml'
 export type { Document } from 'yaml'

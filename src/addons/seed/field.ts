@@ -4,7 +4,7 @@ import { isTooDeep } from '../../../base/json-nesting.ts'
 import { closestMatch } from '../../../base/nearest.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { Document, LineCounter } from './bundled-yaml.ts'
-import { manifestBytesLimit } from './heap-limits.ts'
+import { HeapBudget, LARGER_HEAP } from './heap-limits.ts'
 
 type Yaml = typeof import('./bundled-yaml.ts')
 
@@ -25,6 +25,7 @@ interface Pair {
   readonly value: unknown
 }
 
+const MAX_YAML_BYTES = 4 * 1024 * 1024
 /** With aliases, a short file can describe a huge or an endless value. */
 const MAX_INLINE_CHARACTERS = 4_000_000
 const MAX_INLINE_NESTING = 100
@@ -45,15 +46,14 @@ const YAML_ERRORS: Readonly<Record<string, string>> = {
 
 /** Parses a YAML file and returns its root. Rejects with StartFailure. */
 export async function parseYaml(file: string, text: string): Promise<Field> {
-  const { max, advice } = manifestBytesLimit()
-  if (Buffer.byteLength(text) > max) {
-    throw usageFailure(
-      `${file} exceeds the limit of ${max} bytes. Move its records into record files.${advice}`,
-    )
-  }
+  const advice = 'Move its records into record files.'
+  if (Buffer.byteLength(text) > MAX_YAML_BYTES)
+    throw usageFailure(`${file} exceeds the limit of ${MAX_YAML_BYTES} bytes. ${advice}`)
   // The parser would take seconds to run out of stack.
   if (isTooDeep(text)) throw usageFailure(`${file}: Invalid YAML: ${TOO_DEEP}.`)
   const yaml = await import('./bundled-yaml.ts')
+  if (!new HeapBudget().takeYaml(new yaml.Lexer().lex(text)))
+    throw usageFailure(`${file} has too many values for the heap. ${advice} ${LARGER_HEAP}`)
   const lines = new yaml.LineCounter()
   // The failsafe schema keeps scalars as written, so that 007 and 64-bit integers stay intact.
   const options = { schema: 'failsafe', lineCounter: lines, prettyErrors: false } as const

@@ -19,7 +19,7 @@ import type { Formats } from './compatibility.ts'
 import { type FileRecord, recordOfJson } from '../record-files/file-record.ts'
 import type { SeedFolder } from './folder.ts'
 import { isGenerated, readGenerated } from './generated-source.ts'
-import { recordCountLimit } from './heap-limits.ts'
+import { HeapBudget, LARGER_HEAP } from './heap-limits.ts'
 import { maxSizeOf } from './partitioning.ts'
 import { fileReader } from '../record-files/record-file.ts'
 import { failureOf, isInlineRecord, readSource, type RecordSource } from './record-source.ts'
@@ -27,6 +27,7 @@ import type { Encoder, SchemaCatalog } from './schema-catalog.ts'
 import {
   type Generation,
   MAX_SEED_BYTES,
+  MAX_SEED_RECORDS,
   type RecordOrigin,
   type SeedRecord,
   type SeedSchema,
@@ -85,7 +86,7 @@ export class RecordLoader {
   readonly #catalog: SchemaCatalog
   readonly #options: LoaderOptions
   readonly #topics = new Map<string, TopicData>()
-  readonly #countLimit = recordCountLimit()
+  readonly #heap = new HeapBudget()
   #count = 0
   #lastOrigin: RecordOrigin | undefined
   #generatedBytes = 0
@@ -211,10 +212,13 @@ export class RecordLoader {
 
   /** `ownSchema` is the schema of the Avro file, if the value is stored as the file has it. */
   #recordOf(entry: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
-    const { max, advice } = this.#countLimit
-    if (++this.#count > max) {
-      const limit = `The seed exceeds the limit of ${max} records.${advice}`
+    if (++this.#count > MAX_SEED_RECORDS) {
+      const limit = `The seed exceeds the limit of ${MAX_SEED_RECORDS} records.`
       throw new ImportFormatError(limit, entry.line)
+    }
+    if (!this.#heap.takeRecord(entry)) {
+      const limit = `The heap can hold only ${this.#count - 1} records of this seed, with their headers.`
+      throw new ImportFormatError(`${limit} ${LARGER_HEAP}`, entry.line)
     }
     if (this.#count % RECORDS_PER_PROGRESS === 0) {
       this.#options.progress?.(`Read ${this.#count} seed records`)

@@ -126,6 +126,7 @@ export function metadataForHandlers(
       metadata.controller.submit(kind, request, by, respond)
       scheduler.schedule()
     },
+    receivedSnapshots: () => metadata.receivedSnapshots,
     callLocally: (kind, request, respond, by = ALL_PERMISSIONS) => {
       metadata.submitLocally(kind, request, by, respond)
       scheduler.schedule()

@@ -138,6 +138,8 @@ interface Call {
 }
 
 export class Metadata {
+  /** How often a snapshot from the leader has replaced the state. */
+  receivedSnapshots = 0
   readonly #options: Omit<MetadataOptions, 'loaded'>
   readonly #raft: KafkaRaftClient
   readonly #log: MetadataLog
@@ -336,6 +338,7 @@ export class Metadata {
 
   /** Discards all state and loads the snapshot that the leader sent in place of the log. */
   #onSnapshotReceived(records: readonly DataRecord[]): void {
+    this.receivedSnapshots++
     this.#loader.resetForSnapshot()
     this.#log.replaceAll([])
     this.#onRecordsReceived(records)

@@ -59,15 +59,18 @@ export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request
 
 /**
  * Returns the version ranges to advertise. Produce starts at 0, because librdkafka compresses only
- * if version 0 is in the range (KAFKA-18659).
+ * if version 0 is in the range (KAFKA-18659). Fetch starts where the imitated release's does,
+ * because some tools identify a release by its whole list.
  */
 function advertisedVersions(
   handlers: readonly Handler[],
   cap: ReleaseCap | null = null,
 ): Response['apiKeys'] {
+  const startsAtZero = (api: Handler['api']) =>
+    api.key === 0 || (api.key === 1 ? cap?.hasVersionZero(api) : cap?.servesRemovedVersions(api))
   return handlers.map(({ api, min, max }) => ({
     apiKey: api.key,
-    minVersion: api.key === 0 || cap?.servesRemovedVersions(api) === true ? 0 : min,
+    minVersion: startsAtZero(api) ? 0 : min,
     maxVersion: max,
   }))
 }

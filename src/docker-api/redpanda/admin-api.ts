@@ -3,7 +3,8 @@
 //
 // Any other request gets status 501.
 import { placeholderProblem } from '../../config/placeholder.ts'
-import { jsonBodyOf, RestError, type RestHandler } from '../../net/rest/exchange.ts'
+import { RestError, type RestHandler } from '../../net/rest/exchange.ts'
+import { jsonBodyOf } from '../../net/rest/json-body.ts'
 import { USE_REAL_REDPANDA } from './start-command.ts'
 import { MECHANISMS, type Users } from './users.ts'
 

@@ -1,6 +1,5 @@
 // The requests, responses and errors of a REST port, in the format of Confluent's servers.
 import type { IncomingHttpHeaders } from 'node:http'
-import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
 
 export interface RestRequest<User = RestUser> {
   readonly method: string
@@ -72,22 +71,6 @@ export function isJsonObject(value: unknown): value is JsonObject {
 
 export function json(value: unknown): RestResponse {
   return { body: JSON.stringify(value) }
-}
-
-/** Parses the request body as a JSON object. Throws RestError if it is empty or invalid. */
-export function jsonBodyOf({ body }: RestRequest<unknown>): JsonObject {
-  if (body.length === 0)
-    throw new RestError(422, 'The request body is empty. Expected a JSON object.')
-  const text = body.toString()
-  if (isTooDeep(text)) throw new RestError(400, `Invalid request body: ${TOO_DEEP}.`)
-  let value: unknown
-  try {
-    value = JSON.parse(text)
-  } catch (error) {
-    throw new RestError(400, `The request body is not valid JSON: ${(error as Error).message}`)
-  }
-  if (isJsonObject(value)) return value
-  throw new RestError(400, 'The request body must be a JSON object.')
 }
 
 /**

@@ -17,7 +17,7 @@ export class EventChecker {
   readonly #departures = new Set<string>()
   /** The latest partition epoch that each node reported, and in which each state was reported. */
   readonly #epochs = new Map<string, number>()
-  readonly #images = new WeakMap<BrokerInternals, MetadataImage>()
+  readonly #images = new WeakMap<BrokerInternals, { image: MetadataImage; snapshots: number }>()
   /** The members of each loaded shard, according to its first inspection and the events since. */
   readonly #members = new WeakMap<object, Set<string>>()
   /** Kept for `check`, because the broker would catch an exception from its listener. */
@@ -40,9 +40,12 @@ export class EventChecker {
   }
 
   #checkNode(id: number, parts: BrokerInternals): void {
-    const previous = this.#images.get(parts)
+    const last = this.#images.get(parts)
     const image = parts.metadata.image()
-    this.#images.set(parts, image)
+    const snapshots = parts.metadata.receivedSnapshots()
+    this.#images.set(parts, { image, snapshots })
+    // A node that catches up from a snapshot gets no change records to report.
+    const previous = last?.snapshots === snapshots ? last.image : undefined
     for (const { name, partitions } of previous === image ? [] : image.topicsById.values()) {
       for (const after of partitions) {
         const before = previous?.topicsById.get(after.topicId)?.partitions[after.index]

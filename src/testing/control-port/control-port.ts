@@ -5,7 +5,6 @@
 // A TCP half-close counts as a disconnect, so it cancels a /wait or ?follow=true request. A request
 // body has the nesting limit of json-nesting.ts.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
 import { isError, isObject } from '../../../base/built-in-types.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { ClientError, KafkaError } from '../../client/errors.ts'
@@ -22,6 +21,8 @@ import type { Address } from '../../net/network.ts'
 import { mayBeJson, crossOriginError } from '../../net/cross-origin.ts'
 import { openPort } from '../../net/open-port.ts'
 import { routeFinder } from '../../net/rest/routes.ts'
+import { RestError } from '../../net/rest/exchange.ts'
+import { parseJsonBody } from '../../net/rest/json-body.ts'
 import { BASIC_CHALLENGE, hasToken } from '../../net/token.ts'
 import { rejectName } from '../arguments/arguments.ts'
 import { routes } from './control-routes.ts'
@@ -180,14 +181,14 @@ const findRoute = routeFinder(
   decodeURIComponent,
 )
 
-/** Returns the matching route and its path parameters. Throws BadRequest if there is none. */
+/** Returns the matching route and its path parameters. Throws RestError if there is none. */
 function routeTo(
   method: string,
   pathname: string,
 ): { readonly route: Route; readonly path: ControlRequest['path'] } {
   const found = findRoute(method, pathname.split('/').slice(1))
   if ('target' in found) return { route: found.target, path: Object.fromEntries(found.parameters) }
-  throw new BadRequest(
+  throw new RestError(
     404,
     found.methods.length > 0
       ? `${pathname} does not support ${method}: expected ${found.methods.join(' or ')}.`
@@ -200,31 +201,17 @@ async function bodyOf(
   response: ServerResponse,
 ): Promise<Pick<ControlRequest, 'body' | 'bodyText'>> {
   const body = await readBody(request, response, MAX_BODY_BYTES)
-  if (body === undefined) throw new BadRequest(413, 'The request body exceeds the limit of 64 MB.')
+  if (body === undefined) throw new RestError(413, 'The request body exceeds the limit of 64 MB.')
   if (body.length === 0) return { body: undefined, bodyText: '' }
   if (!mayBeJson(request)) {
-    throw new BadRequest(415, 'The request body must be JSON, with Content-Type: application/json.')
+    throw new RestError(415, 'The request body must be JSON, with Content-Type: application/json.')
   }
-  const bodyText = body.toString()
-  if (isTooDeep(bodyText)) throw new BadRequest(400, `Invalid request body: ${TOO_DEEP}.`)
-  try {
-    return { body: JSON.parse(bodyText) as unknown, bodyText }
-  } catch (error) {
-    throw new BadRequest(400, `The request body is not valid JSON: ${(error as Error).message}`)
-  }
-}
-
-class BadRequest extends Error {
-  readonly status: number
-
-  constructor(status: number, message: string) {
-    super(message)
-    this.status = status
-  }
+  const { value, text } = parseJsonBody(body)
+  return { body: value, bodyText: text }
 }
 
 function statusOf(error: unknown): number {
-  if (error instanceof BadRequest) return error.status
+  if (error instanceof RestError) return error.status
   if (error instanceof WaitTimeout) return 408
   if (error instanceof KafkaError) return error.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? 404 : 409
   return error instanceof StartFailure || isError(error, URIError) ? 400 : 500

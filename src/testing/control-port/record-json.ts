@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { isObject } from '../../../base/built-in-types.ts'
 import { ExactDecimal } from '../../../base/exact-decimal.ts'
-import { isLongInteger, membersOf, memberText } from '../../../base/exact-json.ts'
+import { isLongInteger, membersOf, memberText, withStrings } from '../../../base/exact-json.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import { PARTITIONERS } from '../../client/partitioner.ts'
 import { isPairList } from '../arguments/arguments.ts'
@@ -153,9 +153,9 @@ function withBytes(json: string): unknown {
 
 /** JSON libraries escape different characters, which must not change the bytes of a record. */
 function withoutOptionalEscapes(json: string): string {
-  return json.replaceAll(/\\ud[89ab]..\\ud[c-f]..|\\u....|\\./gi, (escape) =>
-    JSON.stringify(JSON.parse(`"${escape}"`)).slice(1, -1),
-  )
+  return json.includes('\\')
+    ? withStrings(json, (quoted) => JSON.stringify(JSON.parse(quoted)))
+    : json
 }
 
 function recordFrom(given: unknown): RecordToSend {

@@ -39,11 +39,7 @@ describe('compared with Apache Kafka 3.9.2', () => {
     async ({ version, response }) => {
       const theirs = decode(ApiVersions.response, version, Buffer.from(response!, 'hex'))
       const ours = (await startLike('3.9')).link().sendRequest(ApiVersions, version, SOFTWARE)
-      // Older versions of Fetch need the old message formats.
-      const expected = theirs.apiKeys.map((range) =>
-        range.apiKey === Fetch.key ? { ...range, minVersion: 4 } : range,
-      )
-      expect(ours.apiKeys.toSorted((a, b) => a.apiKey - b.apiKey)).toEqual(expected)
+      expect(ours.apiKeys.toSorted((a, b) => a.apiKey - b.apiKey)).toEqual(theirs.apiKeys)
       expect(new Set(ours.supportedFeatures)).toEqual(new Set(theirs.supportedFeatures))
       expect(ours.finalizedFeatures).toEqual(theirs.finalizedFeatures)
     },

@@ -134,6 +134,8 @@ export interface Node {
   readonly leaderThrottle: ReplicationQuotaManager
   readonly metadata: {
     image(): MetadataImage
+    /** How often a snapshot from the leader has replaced the image. */
+    receivedSnapshots(): number
     /**
      * Sends a request to the active controller. The callback is called once, when the outcome is
      * committed or the request has failed. Without `by`, the request is made on this node's own

@@ -45,9 +45,13 @@ export class ReleaseCap {
     })
   }
 
+  hasVersionZero(api: Handler['api']): boolean {
+    return this.#ranges.get(api.key)?.min === 0
+  }
+
   /** Returns true if the release has versions of the API that Apache Kafka 4.0 removed. */
   servesRemovedVersions(api: Api): boolean {
-    return this.#ranges.get(api.key)?.min === 0 && isRemovedVersion(api, 0)
+    return this.hasVersionZero(api) && isRemovedVersion(api, 0)
   }
 
   /** Returns the highest level of a feature that clients see, which is the release's default. */
