@@ -5,6 +5,7 @@
 // of a derived record causes one warning.
 // Routes cannot write to mqtt-retained or to topics that start with `__`.
 import { isError } from '../../../base/built-in-types.ts'
+import { copyUnpooled } from '../../../base/unpooled.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { COPY, hasExpiry, headerText, qosOf, TOPIC_HEADER, withoutDelivery } from './headers.ts'
 import { fieldText } from './json-text.ts'
@@ -101,7 +102,7 @@ export class Destinations {
   }
 
   #find(mqttTopic: string, match: RouteMatch | undefined, more: RecordHeader[]): Destination {
-    const name = Buffer.from(mqttTopic)
+    const name = copyUnpooled(mqttTopic)
     const headers = [{ key: TOPIC_HEADER, value: name }, ...more]
     const nowhere = { topic: null, key: name, headers, route: match?.route }
     if (match === undefined) return { ...nowhere, reason: NO_ROUTE }
@@ -109,7 +110,7 @@ export class Destinations {
     const topic = fillTemplate(route.topic, mqttTopic, found).replaceAll('/', '.')
     const rejection = invalidKafkaTopic(topic) ?? this.#forgedTopicError(topic, route)
     if (rejection !== undefined) return { ...nowhere, reason: `'${topic}' ${rejection}` }
-    const key = Buffer.from(fillTemplate(route.key, mqttTopic, found))
+    const key = copyUnpooled(fillTemplate(route.key, mqttTopic, found))
     return { topic, reason: '', key, headers, route }
   }
 
@@ -151,6 +152,6 @@ export function readPayload(
 /** Returns the bytes of a JSON field, or an error message if the field is missing. */
 function fieldOf(json: string, field: readonly string[]): Buffer | string {
   const found = fieldText(json, field)
-  if (typeof found === 'string') return Buffer.from(found)
+  if (typeof found === 'string') return copyUnpooled(found)
   return `the payload has no field $.${field.slice(0, found.depth + 1).join('.')}`
 }

@@ -2,6 +2,7 @@
 // has acknowledged the record. A message that cannot become a record goes to the dead-letter topic
 // together with the reason. Also counts received, delivered, rejected and pending messages.
 import type { Clock } from '../../../base/clock.ts'
+import { copyUnpooled } from '../../../base/unpooled.ts'
 import type { DecodedRecord, RecordHeader } from '../../../protocol/records/index.ts'
 import type { Producer, ProducerRecord } from '../../client/index.ts'
 import { type DeadLetter, DeadLetters, isClosed, type WrittenRecord } from './dead-letters.ts'
@@ -146,7 +147,7 @@ export class Forwarder {
     done: (isDeadLetter: boolean) => void,
     destinations = this.destinations.of(message.topic),
   ): void {
-    const payload = Buffer.from(message.payload)
+    const payload = copyUnpooled(message.payload)
     // Each record has the MQTT topic in a header, and by default also as its key.
     const topicBytes = HEADER_WEIGHT + 2 * Buffer.byteLength(message.topic)
     const bytes = destinations.length * (payload.length + weightOf(message.headers) + topicBytes)

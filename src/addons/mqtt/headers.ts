@@ -4,6 +4,7 @@
 //
 // The records of a client that subscribes with No Local get the header mqtt.client-id.
 import { isUtf8 } from 'node:buffer'
+import { copyUnpooled } from '../../../base/unpooled.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { NO_PROPERTIES, type Properties } from './protocol/properties.ts'
 import type { Qos } from './protocol/publish.ts'
@@ -18,20 +19,20 @@ import {
 export const TOPIC_HEADER = 'mqtt.topic'
 /** The QoS with which a message was published. Omitted for QoS 1. */
 const QOS_HEADER = 'mqtt.qos'
-const QOS_0: RecordHeader = { key: QOS_HEADER, value: Buffer.from('0') }
-const QOS_2: RecordHeader = { key: QOS_HEADER, value: Buffer.from('2') }
-export const RETAINED: RecordHeader = { key: 'mqtt.retain', value: Buffer.from('1') }
+const QOS_0: RecordHeader = { key: QOS_HEADER, value: copyUnpooled('0') }
+const QOS_2: RecordHeader = { key: QOS_HEADER, value: copyUnpooled('2') }
+export const RETAINED: RecordHeader = { key: 'mqtt.retain', value: copyUnpooled('1') }
 /**
  * Marks the additional records of a message that matches several routes. Subscribers receive only
  * the first record under the original MQTT topic.
  */
-export const COPY: RecordHeader = { key: 'mqtt.copy', value: Buffer.from('1') }
+export const COPY: RecordHeader = { key: 'mqtt.copy', value: copyUnpooled('1') }
 /** Holds the reason why a message is a dead letter. */
 export const ERROR_HEADER = 'mqtt.error'
 /** Numbers the parts of a dead letter that is too large for one record, as in `2/3`. */
 export const PART_HEADER = 'mqtt.part'
 /** Marks a dead letter that a client of the MQTT port has published, and that subscribers get. */
-export const DELIVERED: RecordHeader = { key: 'mqtt.delivered', value: Buffer.from('1') }
+export const DELIVERED: RecordHeader = { key: 'mqtt.delivered', value: copyUnpooled('1') }
 /** Holds the client ID of a publisher that has a No Local subscription. */
 export const PUBLISHER_HEADER = 'mqtt.client-id'
 /**
@@ -103,7 +104,7 @@ export function headersOf(properties: Readonly<Properties>): readonly RecordHead
   const headers: RecordHeader[] = []
   const add = (key: string, value: string | number | Buffer | undefined): void => {
     if (value === undefined) return
-    headers.push({ key, value: typeof value === 'object' ? value : Buffer.from(String(value)) })
+    headers.push({ key, value: typeof value === 'object' ? value : copyUnpooled(String(value)) })
   }
   add(FORMAT, properties.payloadFormat)
   add(EXPIRY, properties.messageExpirySeconds)
@@ -126,7 +127,7 @@ export function propertiesOf(headers: readonly RecordHeader[]): Readonly<Propert
     if (NO_PROPERTY.has(key) || (value?.length ?? 0) > MAX_TEXT_BYTES) continue
     found ??= {}
     const bytes = Buffer.from(value ?? [])
-    if (key === CORRELATION) found.correlationData = bytes
+    if (key === CORRELATION) found.correlationData = copyUnpooled(bytes)
     else if (isUtf8(bytes)) addText(found, key, bytes.toString('utf8'))
   }
   return found ?? NO_PROPERTIES

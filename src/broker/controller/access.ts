@@ -1,5 +1,6 @@
 // Replays the metadata records for access control: ACLs, client quotas, SCRAM credentials and
 // delegation tokens. The requests that produce these records are handled in other files.
+import { copyUnpooled } from '../../../base/unpooled.ts'
 import type { ClientQuotaImage } from './image.ts'
 import type { ValueOf, MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
@@ -66,15 +67,14 @@ export function scramKey(name: string, mechanism: number): string {
 
 /**
  * Copies the byte fields, which are views into the batch and would keep the whole batch in memory.
- * `Buffer.slice` would not copy them.
  */
 function copyScramRecord(
   body: ValueOf<'UserScramCredentialRecord'>,
 ): ValueOf<'UserScramCredentialRecord'> {
   return {
     ...body,
-    salt: Buffer.from(body.salt),
-    storedKey: Buffer.from(body.storedKey),
-    serverKey: Buffer.from(body.serverKey),
+    salt: copyUnpooled(body.salt),
+    storedKey: copyUnpooled(body.storedKey),
+    serverKey: copyUnpooled(body.serverKey),
   }
 }

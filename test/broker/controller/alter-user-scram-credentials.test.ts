@@ -39,6 +39,13 @@ test('stored credentials reproduce the client proof and server signature of RFC 
   expect(Buffer.from(kept!.storedKey)).toEqual(storedKey)
 })
 
+test('a stored credential keeps no larger buffer in memory', () => {
+  alter([credential('user')])
+  const [kept] = controller.image().scramCredentials.values()
+  const fields = [kept!.salt, kept!.storedKey, kept!.serverKey]
+  expect(fields.map(({ buffer }) => buffer.byteLength)).toEqual([16, 32, 32])
+})
+
 test('deletes credentials by mechanism and rejects a second deletion', () => {
   alter([credential('ann')])
   const missing = '91 Attempt to delete a user credential that does not exist'

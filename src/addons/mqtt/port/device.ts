@@ -4,6 +4,7 @@
 import type { Clock } from '../../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../../base/deadlines.ts'
 import { wasSuspended } from '../../../../base/suspension.ts'
+import { copyUnpooled } from '../../../../base/unpooled.ts'
 import type { CountedConnection } from '../../../net/connection-limiter.ts'
 import type { Socket } from '../../../net/network.ts'
 import { ANONYMOUS, type Principal } from '../../../net/session.ts'
@@ -387,7 +388,7 @@ export class Device implements CountedConnection {
     if (will === undefined) return undefined
     const { topic, qos = 0, retain = false } = will
     // Copy the payload, because it is a view of the receive buffer.
-    const payload = Buffer.from(will.payload)
+    const payload = copyUnpooled(will.payload)
     const { mayCreate } = this.#intake
     const message = { topic, payload, qos, retain, headers: headersOf(willProperties), mayCreate }
     const publish = (): void => {
@@ -411,7 +412,7 @@ export class Device implements CountedConnection {
    */
   #nameIfNoLocal({ hasNoLocal, clientId }: Session): void {
     this.#intake.publisher = hasNoLocal
-      ? { key: PUBLISHER_HEADER, value: Buffer.from(clientId) }
+      ? { key: PUBLISHER_HEADER, value: copyUnpooled(clientId) }
       : undefined
   }
 

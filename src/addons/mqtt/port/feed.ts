@@ -3,6 +3,7 @@
 import { pushAll, replaceRange } from '../../../../base/arrays.ts'
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import { Backoff } from '../../../../base/retry.ts'
+import { copyUnpooled } from '../../../../base/unpooled.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../../protocol/records/index.ts'
 import { type Client, TopicFollower, LAST_STABLE, listOffsets } from '../../../client/index.ts'
@@ -409,7 +410,7 @@ export class Feed {
       ([topic, { record }]) => backlog?.admit(topic, source, record) ?? true,
     )
     const kept = newest.map(([topic, { record, qos, ...mapped }]) => {
-      const payload = Buffer.from(record.value ?? [])
+      const payload = copyUnpooled(record.value ?? '')
       const headers = headersOf(propertiesOf(mapped.headers))
       const { timestamp, offset } = record
       const writtenAt = Math.max(clock.now(), timestamp)

@@ -1,6 +1,7 @@
 // Offers a record to each subscriber with a matching filter, once per subscriber. Used both for new
 // records and for records that are reread.
 import { append } from '../../../../base/maps.ts'
+import { copyUnpooled } from '../../../../base/unpooled.ts'
 import type { DecodedRecord } from '../../../../protocol/records/index.ts'
 import { headerText, propertiesOf, PUBLISHER_HEADER, RETAINED } from '../headers.ts'
 import type { OutgoingMessage, FeedPartition, Subscriber, Subscription } from './inbox.ts'
@@ -11,8 +12,6 @@ export interface FanoutContext {
   /** Called with the MQTT topic of each client's message that has a subscriber. */
   readonly offered: (topic: string) => void
 }
-
-const EMPTY = Buffer.alloc(0)
 
 /**
  * Offers a record to the subscribers of a channel. If `rereaders` is given, only those subscribers
@@ -44,7 +43,7 @@ export function offerRecord(
   const message: OutgoingMessage = {
     topic,
     // Copy the value, because a queued view would keep the whole fetch response in memory.
-    payload: Buffer.from(record.value ?? EMPTY),
+    payload: copyUnpooled(record.value ?? ''),
     qos,
     isRetained: route?.retain ?? headers.some(({ key }) => key === RETAINED.key),
     properties: propertiesOf(headers),

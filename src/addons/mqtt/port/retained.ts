@@ -2,6 +2,7 @@
 // subscribe later. They are kept in memory and in a compacted topic, from which they are loaded at
 // startup.
 import type { Alarm, Clock } from '../../../../base/clock.ts'
+import { copyUnpooled } from '../../../../base/unpooled.ts'
 import type { RecordHeader } from '../../../../protocol/records/index.ts'
 import type { Client, Producer, TopicPartition } from '../../../client/index.ts'
 import { createCompacted, readCompacted } from '../compacted-topic.ts'
@@ -116,7 +117,7 @@ export class RetainedMessages {
       if (key === null) return
       this.#set({
         topic: textOf(key),
-        payload: Buffer.from(value ?? []),
+        payload: copyUnpooled(value ?? ''),
         qos: qosOf(headers),
         headers: headersOf(propertiesOf(headers)),
         timestamp,

@@ -1,6 +1,7 @@
 // Encodes and decodes MQTT 5 properties (section 2.2.2). mqtt-packet can do this too, but it loses
 // the order of user properties and accepts properties that a packet type does not allow.
 import { isUtf8 } from 'node:buffer'
+import { copyUnpooled } from '../../../../base/unpooled.ts'
 import { MalformedPacket, REASONS } from './reasons.ts'
 
 export type UserProperty = readonly [name: string, value: string]
@@ -188,7 +189,7 @@ export class FieldReader {
       case 'text':
         return this.text()
       case 'bytes':
-        return Buffer.from(this.bytes())
+        return copyUnpooled(this.bytes())
       case 'pair':
         return [this.text(), this.text()]
     }

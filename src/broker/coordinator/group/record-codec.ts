@@ -3,6 +3,7 @@
 // 3 for groups. It reads all earlier versions too.
 import { assert } from '../../../../base/assert.ts'
 import { ZERO_UUID } from '../../../../base/uuid.ts'
+import { copyUnpooled } from '../../../../base/unpooled.ts'
 import { buildBatch } from '../../../../protocol/records/builder.ts'
 import {
   decodeRecord,
@@ -11,7 +12,6 @@ import {
 } from '../../../../protocol/state/coordinator-record.ts'
 import { groupRecords } from '../../../../protocol/state/index.ts'
 import { txnMarkerBatch } from '../../../../storage/producers/txn-marker.ts'
-import { copyUnpooled } from './classic/classic-group.ts'
 import type { ShardCodec } from '../shard-log.ts'
 import type { CommittedOffset, GroupMetadata, GroupRecord } from './records.ts'
 import type { RecordPair } from './protocol-record.ts'

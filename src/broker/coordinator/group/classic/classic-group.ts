@@ -232,16 +232,6 @@ export function metadataOf(member: Member, protocolName: string | null): Buffer 
 }
 
 /**
- * Copies the bytes into an unpooled buffer. The request's buffer cannot be retained, and a copy in
- * Node's shared buffer pool would keep the pool's whole block in memory.
- */
-export function copyUnpooled(bytes: Uint8Array): Buffer {
-  const copy = Buffer.allocUnsafeSlow(bytes.length)
-  copy.set(bytes)
-  return copy
-}
-
-/**
  * Returns whether both lists have the same protocols, with the same metadata, in the same order.
  */
 export function sameProtocols(left: readonly Protocol[], right: readonly Protocol[]): boolean {

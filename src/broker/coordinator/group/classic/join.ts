@@ -5,6 +5,7 @@
 //
 // If a member joins while its previous JoinGroup is waiting, the previous request gets
 // REBALANCE_IN_PROGRESS. Apache Kafka never responds to it.
+import { copyUnpooled } from '../../../../../base/unpooled.ts'
 import { randomUUID } from './member-id.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { NEW_MEMBER_JOIN_TIMEOUT_MS } from '../limits.ts'
@@ -30,7 +31,6 @@ import {
   commonProtocols,
   createGroup,
   memberOf,
-  copyUnpooled,
   removeMember,
   sameProtocols,
   selectProtocol,

@@ -5,6 +5,7 @@
 // If a member is removed while its SyncGroup is waiting, the request gets UNKNOWN_MEMBER_ID. Apache
 // Kafka never responds to it.
 import { assert } from '../../../../../base/assert.ts'
+import { copyUnpooled } from '../../../../../base/unpooled.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Caller, SyncGroupRequest, SyncGroupResponse, Token } from '../messages.ts'
 import type { GroupRecord } from '../records.ts'
@@ -21,7 +22,6 @@ import {
   type ClassicGroup,
   EMPTY_ASSIGNMENT,
   memberOf,
-  copyUnpooled,
   toMetadata,
   transition,
 } from './classic-group.ts'

@@ -6,9 +6,10 @@
 // the assignment and returns REBALANCE_IN_PROGRESS. Apache Kafka returns no error until a join or a
 // consumer protocol heartbeat computes the assignment.
 import { randomUuid } from '../../../../../base/uuid.ts'
+import { copyUnpooled } from '../../../../../base/unpooled.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { MalformedFrame } from '../../../../../protocol/wire/reader.ts'
-import { EMPTY_ASSIGNMENT, copyUnpooled } from '../classic/classic-group.ts'
+import { EMPTY_ASSIGNMENT } from '../classic/classic-group.ts'
 import { trackNewMemberConnection, trackMemberConnection } from '../classic/ghosts.ts'
 import { rebalanceTimeoutIn } from '../classic/join.ts'
 import { joinFailure } from '../classic/rebalance.ts'

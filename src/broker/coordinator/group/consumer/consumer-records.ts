@@ -1,6 +1,6 @@
 // Writes the records of a consumer group, and applies them to the group's state.
 import type { Uuid } from '../../../../../base/uuid.ts'
-import { copyUnpooled } from '../classic/classic-group.ts'
+import { copyUnpooled } from '../../../../../base/unpooled.ts'
 import { assignmentOf, topicPartitionsOf } from '../modern/assignment.ts'
 import { type Draft as ModernDraft, draftOfNew, writeRecord } from '../modern/draft.ts'
 import {
