@@ -162,13 +162,15 @@ function parseMqttUrl(text: string, environment: CommandContext['environment']):
   if (host === '' || (!isWeb && !/^\/?$/.test(url.pathname)) || url.port === '0') {
     throw usageFailure(`The URL in --connect has an invalid host, port or path. ${allowed}`)
   }
-  const password = url.password === '' ? environment['MQTT_PASSWORD'] : decode(url.password)
+  // The variable may be meant for another broker, so it applies only to a URL with a user.
+  const fallback = url.username === '' ? undefined : environment['MQTT_PASSWORD']
+  const password = url.password === '' ? fallback : decode(url.password)
   return {
     address: { host, port: Number(url.port || defaultPort) },
     isSecure,
     place: isWeb ? { host: url.host, path: url.pathname + url.search } : undefined,
     ...(url.username === '' ? {} : { username: decode(url.username) }),
-    ...(url.username === '' || password === undefined ? {} : { password }),
+    ...(password === undefined ? {} : { password }),
   }
 }
 

@@ -14,11 +14,13 @@ export class FakeMqttBroker {
   /** How the broker handles an MQTT 5 CONNECT. */
   five: 'refuses' | 'closes' | 'speaks' = 'refuses'
   /** The properties of the MQTT 5 CONNACK. */
-  properties = {}
+  properties: Record<string, unknown> = {}
   /** Returns the reason code with which a message from the client is acknowledged. */
   reasonOf = (_payload: string): number => 0
   /** If this returns true for a message, the broker closes the connection without a response. */
   hangsUpAt = (_payload: string): boolean => false
+  /** If this returns bytes for a packet, the broker sends them and closes the connection. */
+  endsWith = (_packet: Packet): Buffer | undefined => undefined
   /** The number of further connections to close without a CONNACK. */
   silences = 0
   /** The protocol level of each CONNECT. */
@@ -113,6 +115,11 @@ export class FakeMqttBroker {
     this.#hasSession &&= keepsSession
   }
 
+  /** Uses up a packet identifier, as a broker may [MQTT-2.2.1-4]. */
+  skipId(): void {
+    this.#nextId++
+  }
+
   /** Widens the window, and sends the messages that now fit into it. */
   widen(window: number): void {
     for (const message of this.waiting.slice(this.window, window)) this.#send(message, false)
@@ -161,6 +168,11 @@ export class FakeMqttBroker {
       if (isFive) link.useMqtt5()
     }
     this.received.push(packet)
+    const last = this.endsWith(packet)
+    if (last !== undefined) {
+      link.sendBytes(last)
+      return link.end()
+    }
     if (packet.cmd === 'connect') {
       const { returnCode, properties } = this
       link.send({
@@ -176,7 +188,8 @@ export class FakeMqttBroker {
       this.socketRoom = this.newSocketRoom
       if (this.#hasSession)
         for (const message of this.waiting.slice(0, this.window)) this.#send(message, true)
-      this.#hasSession = true
+      this.#hasSession = properties.sessionExpiryInterval !== 0
+      if (!this.#hasSession) this.waiting.length = 0
     } else if (packet.cmd === 'publish') {
       const payload = (packet.payload = String(packet.payload))
       if (this.hangsUpAt(payload)) return this.cut()

@@ -19,6 +19,7 @@ export class ConnectionLog {
   readonly #inputs: string
   /** A connection that the bridge replaces by itself is no news. */
   #isConnected = false
+  #hasWarnedOfExpiry = false
 
   constructor(options: ConnectionLogOptions) {
     this.#options = options
@@ -78,6 +79,20 @@ export class ConnectionLog {
     this.#options.stalls.resolve(
       'client id',
       `The connection to the ${this.#broker} is stable again`,
+    )
+  }
+
+  /** Reports a Session Expiry Interval that the broker has imposed. */
+  sessionExpires(seconds: number): void {
+    const inbound = inboundRoutes(this.#options.routes)
+    if (this.#hasWarnedOfExpiry || inbound.length === 0) return
+    this.#hasWarnedOfExpiry = true
+    const when = seconds === 0 ? 'as soon as' : `${seconds} seconds after`
+    this.#options.log(
+      'warn',
+      `The ${this.#broker} deletes the session ${when} the bridge disconnects. From then until ` +
+        `the next connection, ${inputsOf(inbound)} are lost. Raise that broker's limit for the ` +
+        'session expiry interval',
     )
   }
 

@@ -23,9 +23,9 @@ export class IdProbe {
     const connected = (): void => {
       this.#alarm = clock.at(clock.monotonic() + UNDISTURBED_MS, () => this.close(true))
     }
-    const lost = (): void => {
+    const lost = (mayBeTakeover: boolean): void => {
       this.#alarm?.cancel()
-      if (++losses < LOST_CONNECTIONS) return
+      if (!mayBeTakeover || ++losses < LOST_CONNECTIONS) return
       this.close()
       failed(
         `Another running bridge uses the client ID ${clientId} at this MQTT broker. ` +

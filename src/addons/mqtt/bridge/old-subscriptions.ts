@@ -102,9 +102,15 @@ export class OldSubscriptions {
   }
 
   #sendNext(): void {
-    if (!this.#isDrained || this.#inFlightFilters.length > 0 || this.#pending.length === 0) return
-    const unsubscriptions = (this.#inFlightFilters = this.#pending.splice(0, FILTERS_PER_PACKET))
-    this.#options.link.send({ cmd: 'unsubscribe', messageId: PACKET_ID, unsubscriptions })
+    const { link } = this.#options
+    while (this.#isDrained && this.#inFlightFilters.length === 0 && this.#pending.length > 0) {
+      const unsubscriptions = this.#pending.slice(0, FILTERS_PER_PACKET)
+      const packet = { cmd: 'unsubscribe', messageId: PACKET_ID, unsubscriptions } as const
+      while (unsubscriptions.length > 0 && !link.sendIfFits(packet)) unsubscriptions.pop()
+      // A filter that is too long even for a packet of its own is skipped.
+      this.#pending.splice(0, Math.max(1, unsubscriptions.length))
+      this.#inFlightFilters = unsubscriptions
+    }
   }
 
   #awaitQuiet(intervalsLeft: number): void {

@@ -69,6 +69,8 @@ interface Outgoing {
   wait?: Wait
   /** How often `isOverdue` has found it to be the oldest unacknowledged message. */
   checks?: number
+  /** True once it has been sent in the current session, so that the next attempt has DUP. */
+  isSent?: boolean
 }
 
 const OVERDUE_CHECKS = 4
@@ -167,6 +169,15 @@ export class OutboundPublisher {
     return this.#window.items.size > 0
   }
 
+  usesPacketId(messageId: number): boolean {
+    return this.#window.items.has(messageId)
+  }
+
+  /** The unacknowledged messages are new messages to a new session [MQTT-3.2.2-5]. */
+  sessionLost(): void {
+    for (const outgoing of this.#window.items.values()) outgoing.isSent = false
+  }
+
   /**
    * Called at intervals while the broker responds. Returns true, once for each message, if its
    * PUBACK is overdue. Mosquitto discards a PUBACK like any other packet for a slow reader.
@@ -178,9 +189,11 @@ export class OutboundPublisher {
     return oldest.checks === OVERDUE_CHECKS
   }
 
-  disconnect(): void {
+  /** `mayBlameMessage` is false if the broker has given a reason that no single message causes. */
+  disconnect(mayBlameMessage: boolean): void {
     this.#quietTimer?.cancel()
-    const [oldest] = this.#link === null || this.#isStopping ? [] : this.#window.items
+    const hasSuspect = mayBlameMessage && this.#link !== null && !this.#isStopping
+    const [oldest] = hasSuspect ? this.#window.items : []
     const ageMs = this.#options.client.clock.monotonic() - this.#sentAt
     if (oldest !== undefined && this.#poisonDetector.isCausedBy(oldest[1], ageMs)) {
       this.#window.remove(oldest[0])
@@ -199,7 +212,7 @@ export class OutboundPublisher {
     if (isFailure(reasonCode)) {
       this.#sendToDeadLetterTopic(
         outgoing,
-        `the MQTT broker rejected the message: ${reasonText(reasonCode, reasonString)}`,
+        `the MQTT broker rejected the message: ${reasonText(reasonCode, { reasonString })}`,
       )
     } else {
       this.sentCount++
@@ -366,17 +379,17 @@ export class OutboundPublisher {
 
   #sendUnsent(): void {
     if (this.#link === null || this.#isStopping) return
-    this.#window.resend((outgoing, messageId) => this.#send(outgoing, messageId, true))
+    this.#window.resend((outgoing, messageId) => this.#send(outgoing, messageId))
     let count = 0
     while (count < this.#unsent.length && this.#window.hasRoom()) {
       const outgoing = this.#unsent[count++]!
-      this.#send(outgoing, this.#window.add(outgoing), false)
+      this.#send(outgoing, this.#window.add(outgoing))
     }
     if (count > 0) this.#unsent.splice(0, count)
   }
 
-  #send(outgoing: Outgoing, messageId: number, dup: boolean): void {
-    const { route, record, topic } = outgoing
+  #send(outgoing: Outgoing, messageId: number): void {
+    const { route, record, topic, isSent: dup = false } = outgoing
     const { client, echoFilter, stalls, forwarder, counts, log } = this.#options
     const { buffer, byteOffset, length } = record.value ?? EMPTY
     const payload = Buffer.from(buffer, byteOffset, length)
@@ -402,6 +415,7 @@ export class OutboundPublisher {
       positionText(outgoing),
       UNACKNOWLEDGED,
     )
+    outgoing.isSent = true
     this.#sentAt = client.clock.monotonic()
     if (this.#link!.publish({ topic, payload, qos: 1, retain, dup, messageId, ofFive })) return
     this.#window.remove(messageId)

@@ -24,6 +24,8 @@ import type { PacketFormat, ReceivedPacket } from '../protocol/packets.ts'
 import { NEVER_EXPIRES, type Properties } from '../protocol/properties.ts'
 import type { Publish, Version } from '../protocol/publish.ts'
 import { isFailure, REASONS, reasonText } from '../protocol/reasons.ts'
+import { connackText, disconnectText, finalRejection, missingFeature } from './rejections.ts'
+import { mayBeTakeover, mayBlameMessage, rejectsFilter } from './rejections.ts'
 import type { RetainedImports } from './retained-imports.ts'
 import { RetainedRepeats } from './retained-repeats.ts'
 import { isShared, withoutShare } from '../protocol/topic-filter.ts'
@@ -56,7 +58,10 @@ export interface RemoteBrokerOptions {
   readonly forwarder: Forwarder
   readonly outbound?: OutboundPublisher | undefined
   /** If set, the connection subscribes to nothing, and leaves all messages for the next one. */
-  readonly probe?: { readonly connected: () => void; readonly lost: () => void }
+  readonly probe?: {
+    readonly connected: () => void
+    readonly lost: (mayBeTakeover: boolean) => void
+  }
   readonly logLine: LogCallback
   readonly log: ConnectionLog
   /** Called once if the broker rejects the bridge for a reason that retrying cannot fix. */
@@ -72,13 +77,15 @@ const MAX_PACKET_BYTES = 256 * 1024 * 1024
 const MAX_PARSED_MESSAGES = 2000
 const KEEPALIVE_SECONDS = 30
 const CONNECT_TIMEOUT_MS = 12_000
+/** Independent of Server Keep Alive, which limits only how long the bridge may be silent. */
+const SILENCE_TIMEOUT_MS = 15_000
 /** A silent broker is reported after one or two of these intervals. */
 const PING_MS = 4000
 const NO_RESPONSE = 'the broker is not responding'
 const RECONNECT = { initialMs: 100, maxMs: 5000 }
 /**
  * Two clients with the same ID disconnect each other each time they connect. This many short-lived
- * connections in a row are treated as such a conflict.
+ * connections in a row are treated as such a conflict, unless the broker gives another reason.
  */
 const ID_CONFLICT_CONNECTIONS = 5
 const SHORT_CONNECTION_MS = 2 * RECONNECT.maxMs
@@ -91,35 +98,6 @@ const VERSION_NAMES = { 4: '3.1.1', 5: '5' } as const
 /** The CONNACK codes for an unsupported protocol version in MQTT 3.1.1 and MQTT 5. */
 const UNKNOWN_VERSION: readonly number[] = [1, REASONS.UNSUPPORTED_PROTOCOL_VERSION]
 
-/** The CONNACK codes for which retrying does not help, with their messages. */
-const REJECTION_REASONS: Readonly<Record<number, string>> = {
-  2: 'the client id is not valid',
-  4: 'the user name or password is wrong',
-  5: 'this client is not authorized to connect',
-  [REASONS.CLIENT_IDENTIFIER_NOT_VALID]: 'the client id is not valid',
-  [REASONS.BAD_USER_NAME_OR_PASSWORD]: 'the user name or password is wrong',
-  [REASONS.NOT_AUTHORIZED]: 'this client is not authorized to connect',
-  [REASONS.BANNED]: 'this client is banned',
-  [REASONS.BAD_AUTHENTICATION_METHOD]: 'the broker requires a different authentication method',
-}
-
-/** Mosquitto, among others, responds to a wrong password with "not authorized". */
-const CREDENTIAL_CODES: readonly number[] = [
-  4,
-  5,
-  REASONS.BAD_USER_NAME_OR_PASSWORD,
-  REASONS.NOT_AUTHORIZED,
-]
-
-function credentialAdvice({ username, password }: RemoteBrokerOptions): string {
-  const how =
-    'Pass the user with samsa mqtt --connect mqtt://USER@HOST, and the password in the environment ' +
-    'variable MQTT_PASSWORD. A password in the URL takes precedence.'
-  if (username === undefined) return `No user name or password was sent. ${how}`
-  if (!password) return `No password was sent for user '${username}'. ${how}`
-  return `Check the password and the permissions of user '${username}'. ${how}`
-}
-
 interface Closing {
   readonly done: () => void
   /** True until a message arrives that is not a copy of the last accepted one. */
@@ -130,7 +108,7 @@ export class RemoteBroker {
   readonly #options: RemoteBrokerOptions
   /**
    * In the state 'awaiting CONNACK', CONNECT has been sent. In the state 'subscribing', CONNACK has
-   * been received.
+   * accepted it.
    */
   #state: 'connecting' | 'awaiting CONNACK' | 'subscribing' | 'connected' | 'waiting' | 'closed' =
     'waiting'
@@ -142,12 +120,19 @@ export class RemoteBroker {
   /** Monotonic time of the last CONNACK. */
   #acceptedAt = 0
   #shortConnections = 0
+  /** How many of the last short connections in a row may have ended in a takeover. */
+  #takeovers = 0
+  /** The reason code that has ended the current connection, if any. */
+  #endCode: number | undefined
+  /** False if ending the connection loses inbound messages, because the session ends with it. */
+  #canResend = true
   #hasSubscribed = false
   #pendingPings = 0
   #closing: Closing | undefined
   #keepAliveSeconds = KEEPALIVE_SECONDS
   /** The filters that await their SUBACK, by packet identifier. */
   #pendingFilters = new Map<number, string>()
+  #lastSubscribeId = 0
   /** Whether the broker supports Subscription Identifiers. */
   #hasIds = false
   /** Whether an earlier run of the bridge has created the session. */
@@ -195,13 +180,13 @@ export class RemoteBroker {
       if (this.#state !== 'connected') finish()
       else {
         const late = clock.at(clock.monotonic() + timeoutMs, finish)
-        this.#intake!.drain(() =>
-          this.#confirmAcknowledgements(() => {
-            if (this.#closing!.expectsCopies && !this.#link!.isClosed()) imports.complete()
-            late.cancel()
-            finish()
-          }),
-        )
+        const done = (): void => {
+          if (this.#closing!.expectsCopies && !this.#link!.isClosed()) imports.complete()
+          late.cancel()
+          finish()
+        }
+        if (this.#canResend) this.#intake!.drain(() => this.#confirmAcknowledgements(done))
+        else this.#takeRemaining(done)
       }
     })
   }
@@ -215,6 +200,12 @@ export class RemoteBroker {
     this.#ping()
     this.#link!.release()
     this.#link!.resume()
+  }
+
+  /** Writes all messages that the broker has sent so far, because no later run gets them. */
+  #takeRemaining(done: () => void): void {
+    this.#closing = { done: () => this.#intake!.drain(done), expectsCopies: true }
+    this.#ping()
   }
 
   /** Leaves messages for the next run, except for copies, which that run could not recognize. */
@@ -248,11 +239,15 @@ export class RemoteBroker {
       maxPacketBytes: MAX_PACKET_BYTES,
       readAheadBytes: MAX_WAITING_BYTES,
       received: (packet) => this.#onPacket(packet),
+      // Before CONNACK, the broker may be speaking another version.
+      malformed: ({ reasonCode, message }) =>
+        this.#state === 'awaiting CONNACK' ? link.destroy(message) : this.#end(reasonCode, message),
       closed: (reason) =>
         this.#onConnectionLost(link, reason ?? 'the broker closed the connection'),
     })
     this.#link = link
     this.#pendingPings = 0
+    this.#endCode = undefined
     this.#isRenewing = false
     this.#withheld = new WithheldMessages()
     this.#copies = new MessageCopies(filters, clock)
@@ -287,7 +282,14 @@ export class RemoteBroker {
       }
     })
     if (this.#versionChoice.version === 5) link.useMqtt5()
-    const { clientId, username, password } = this.#options
+    this.#sendConnect(link)
+  }
+
+  #sendConnect(link: PacketLink): void {
+    const { clientId, password } = this.#options
+    // MQTT 3.1.1 allows a password only with a user name [MQTT-3.1.2-22].
+    const needsName = password !== undefined && link.version === 4
+    const username = this.#options.username ?? (needsName ? '' : undefined)
     link.send({
       cmd: 'connect',
       protocolId: 'MQTT',
@@ -312,17 +314,20 @@ export class RemoteBroker {
       case 'publish':
         if (this.#options.probe !== undefined) break
         // In MQTT 3.1.1, the broker's window is too small to fill a socket.
-        if (link.version === 5) this.#withheld.note(packet)
-        if (this.#closing !== undefined) this.#takeWhileClosing(packet, this.#closing)
+        if (link.version === 5 && this.#canResend) this.#withheld.note(packet)
+        if (this.#closing !== undefined && this.#canResend)
+          this.#takeWhileClosing(packet, this.#closing)
         else if (this.#isRenewing || this.#withheld.hasGap) this.#renew()
         else this.#onPublish(packet)
         break
       case 'puback':
         outbound?.acknowledged(packet.messageId!, packet.reasonCode, packet.ofFive?.reasonString)
         break
+      case 'pubrel':
+        // The session can have QoS 2 messages if another client has created it.
+        link.send({ cmd: 'pubcomp', messageId: packet.messageId!, reasonCode: REASONS.SUCCESS })
+        break
       case 'connack':
-        this.#state = 'subscribing'
-        this.#acceptedAt = this.#options.clock.monotonic()
         this.#onResponse(
           packet.returnCode ?? packet.reasonCode ?? 0,
           packet.sessionPresent,
@@ -336,16 +341,26 @@ export class RemoteBroker {
         this.#oldSubscriptions.responded(packet.granted)
         break
       case 'suback':
-        this.#onSubscribed(packet.messageId!, packet.granted as readonly number[])
+        this.#onSubscribed(packet.messageId!, packet.granted as readonly number[], packet.ofFive)
         break
       case 'disconnect':
-        link.destroy(
-          'the broker sent DISCONNECT with ' +
-            reasonText(packet.reasonCode ?? 0, packet.ofFive?.reasonString),
-        )
+        this.#onDisconnect(packet.reasonCode ?? REASONS.SUCCESS, packet.ofFive)
         break
       default:
     }
+  }
+
+  #onDisconnect(code: number, properties: Properties | undefined): void {
+    const reason = disconnectText(code, properties)
+    const [filter] = this.#state === 'subscribing' ? this.#pendingFilters.values() : []
+    if (filter !== undefined && rejectsFilter(code))
+      this.#fail(`rejected the subscription to ${filter} with ${reason}.`)
+    else this.#end(code, `the broker sent DISCONNECT with ${reason}`)
+  }
+
+  #end(code: number, reason: string): void {
+    this.#endCode = code
+    this.#link!.destroy(reason)
   }
 
   #onPublish(packet: Publish): void {
@@ -382,28 +397,28 @@ export class RemoteBroker {
 
   #onResponse(code: number, sessionPresent: boolean, properties: Properties = {}): void {
     const link = this.#link!
-    const rejection = REJECTION_REASONS[code]
+    const rejection = finalRejection(code, properties, this.#options)
     if (UNKNOWN_VERSION.includes(code)) {
       if (this.#versionChoice.rejected()) this.#reconnect()
       else
         this.#fail(
           `rejected the connection: it does not support MQTT ${VERSION_NAMES[link.version]}.`,
         )
-    } else if (rejection !== undefined) {
-      const advice = CREDENTIAL_CODES.includes(code) ? ` ${credentialAdvice(this.#options)}` : ''
-      this.#fail(`rejected the connection: ${rejection}.${advice}`)
-    } else if (code !== 0)
-      link.destroy(
-        `the broker rejected the connection with ${reasonText(code, properties.reasonString)}`,
-      )
+    } else if (rejection !== undefined) this.#fail(rejection)
+    else if (code !== 0)
+      this.#end(code, `the broker rejected the connection with ${connackText(code, properties)}`)
     else if (!this.#versionChoice.accepted()) this.#reconnect()
-    else if (this.#options.probe === undefined) this.#onAccepted(sessionPresent, properties)
-    else this.#options.probe.connected()
+    else {
+      this.#state = 'subscribing'
+      this.#acceptedAt = this.#options.clock.monotonic()
+      if (this.#options.probe === undefined) this.#onAccepted(sessionPresent, properties)
+      else this.#options.probe.connected()
+    }
   }
 
   /** Acknowledges the messages so far, and reconnects without reporting a lost connection. */
   #renew(): void {
-    if (this.#isRenewing) return
+    if (this.#isRenewing || !this.#canResend) return
     this.#isRenewing = true
     const link = this.#link!
     this.#intake!.drain(() => {
@@ -430,13 +445,20 @@ export class RemoteBroker {
       if (this.#hasSubscribed ? this.#isSessionSubscribed : hasRun) this.#options.log.sessionLost()
       this.#isSessionSubscribed = false
       imports.sessionLost()
+      outbound?.sessionLost()
       this.#retainedRepeats = new RetainedRepeats(filters)
     }
     this.#keepAliveSeconds = properties.serverKeepAliveSeconds || KEEPALIVE_SECONDS
-    if (outbound !== undefined && properties.maximumQos === 0)
-      this.#fail('does not support QoS 1, which routes with <= require.')
-    else if (retains && properties.retainAvailable === 0)
-      this.#fail("does not support retained messages. Remove 'retain' from the routes.")
+    const { sessionExpirySeconds = NEVER_EXPIRES } = properties
+    if (sessionExpirySeconds !== NEVER_EXPIRES)
+      this.#options.log.sessionExpires(sessionExpirySeconds)
+    this.#canResend = sessionExpirySeconds > 0 || filters.length === 0
+    const missing = missingFeature(properties, {
+      filters,
+      retains,
+      publishes: outbound !== undefined,
+    })
+    if (missing !== undefined) this.#fail(missing)
     else if (filters.length === 0) this.#onReady()
     else this.#subscribe()
   }
@@ -451,6 +473,7 @@ export class RemoteBroker {
     if (this.#isSessionSubscribed) this.#retainedRepeats.renewed()
     this.#copies.isSubscribed = this.#isSessionSubscribed
     this.#pendingFilters = new Map()
+    this.#lastSubscribeId = 0
     for (const filter of filters) {
       const atFirst = imports.isMissing(withoutShare(filter)) ? ALL_RETAINED : RETAINED_IF_NEW
       let retainHandling = this.#isSessionSubscribed ? NO_RETAINED : atFirst
@@ -466,19 +489,28 @@ export class RemoteBroker {
   }
 
   #sendSubscribe(topic: string, rh: number, subscriptionIdentifier: number): void {
-    const messageId = this.#pendingFilters.size + 1
+    // The messages that will be resent still have their identifiers [MQTT-2.2.1-3].
+    do this.#lastSubscribeId++
+    while (this.#options.outbound?.usesPacketId(this.#lastSubscribeId) === true)
+    const messageId = this.#lastSubscribeId
     this.#pendingFilters.set(messageId, topic)
     // Without Retain As Published, the broker clears the flag of live messages.
     const subscriptions = [{ topic, qos: 1 as const, nl: !isShared(topic), rap: true, rh }]
     const properties = this.#hasIds ? { subscriptionIdentifier } : {}
-    this.#link!.send({ cmd: 'subscribe', messageId, subscriptions, properties })
+    const fits = this.#link!.sendIfFits({ cmd: 'subscribe', messageId, subscriptions, properties })
+    if (!fits) this.#fail(`has a maximum packet size that is too small to subscribe to ${topic}.`)
   }
 
-  #onSubscribed(messageId: number, [reasonCode = 0]: readonly number[]): void {
+  #onSubscribed(
+    messageId: number,
+    [reasonCode = 0]: readonly number[],
+    properties?: Properties,
+  ): void {
     const filter = this.#pendingFilters.get(messageId)
     if (!this.#pendingFilters.delete(messageId)) return
     this.#copies.isSubscribed = true
-    if (isFailure(reasonCode)) this.#fail(`rejected the subscription to ${filter}.`)
+    const reason = this.#link!.version === 5 ? ` with ${reasonText(reasonCode, properties)}` : ''
+    if (isFailure(reasonCode)) this.#fail(`rejected the subscription to ${filter}${reason}.`)
     else if (reasonCode === 0)
       this.#fail(`grants only QoS 0 for ${filter}, so messages could be lost. Allow QoS 1 there.`)
     else if (this.#pendingFilters.size === 0) this.#onReady()
@@ -526,7 +558,7 @@ export class RemoteBroker {
         return this.#watchKeepAlive()
       }
       log.unreachable(NO_RESPONSE)
-      const limitMs = isConnected ? halfKeepAliveMs : CONNECT_TIMEOUT_MS
+      const limitMs = isConnected ? SILENCE_TIMEOUT_MS : CONNECT_TIMEOUT_MS
       if (silentMs + intervalMs >= limitMs) link.destroy(NO_RESPONSE)
       else this.#watchKeepAlive(silentMs + intervalMs)
     })
@@ -536,35 +568,45 @@ export class RemoteBroker {
     if (link !== this.#link) return
     if (this.#cancelConnect) this.#cancelConnect()
     const { clock, outbound, log, probe } = this.#options
-    // A disconnect with unacknowledged messages in flight does not count toward a client ID
-    // conflict. Its cause may be a poison message, which the outbound publisher detects.
     const wasAccepted = this.#state === 'connected' || this.#state === 'subscribing'
-    const isShort = wasAccepted && clock.monotonic() - this.#acceptedAt < SHORT_CONNECTION_MS
-    if (!isShort) this.#shortConnections = 0
-    else if (outbound?.hasUnacknowledged() !== true) this.#shortConnections++
-    const hasIdConflict = this.#shortConnections >= ID_CONFLICT_CONNECTIONS
-    outbound?.disconnect()
+    const code = this.#endCode
+    this.#countShortConnections(wasAccepted)
+    outbound?.disconnect(mayBlameMessage(code))
     if (this.#state === 'closed') return
     if (this.#closing !== undefined) return this.#closing.done()
     this.#alarm?.cancel()
-    if (this.#isRenewing) {
-      this.#shortConnections = 0
-      return this.#connect()
-    }
-    if (wasAccepted && probe !== undefined) {
+    if (this.#isRenewing) return this.#connect()
+    if (wasAccepted && probe !== undefined && mayBeTakeover(code)) {
       this.#state = 'waiting'
       this.#alarm = clock.at(clock.monotonic() + RECONNECT.initialMs, () => this.#connect())
-      return probe.lost()
+      return probe.lost(true)
     }
-    const advice = this.#certificateAdvice(reason)
-    if (this.#state === 'awaiting CONNACK') this.#versionChoice.receivedNoResponse()
+    probe?.lost(false)
+    const advice = code === undefined ? this.#certificateAdvice(reason) : undefined
+    if (this.#state === 'awaiting CONNACK' && code === undefined)
+      this.#versionChoice.receivedNoResponse()
     this.#state = 'waiting'
     // OpenSSL's messages also have a thread ID, a source file and a line break.
     const brief = /SSL routines:[^:]*:([^:]+)/.exec(reason)?.[1] ?? reason
-    if (hasIdConflict) log.idConflict(brief)
+    if (this.#takeovers >= ID_CONFLICT_CONNECTIONS) log.idConflict(brief)
     else log.unreachable(advice === undefined ? brief : `${brief}; ${advice}`)
-    const delay = hasIdConflict ? RECONNECT.maxMs : this.#backoff.failed()
+    const isUnstable = this.#shortConnections >= ID_CONFLICT_CONNECTIONS
+    const delay = isUnstable ? RECONNECT.maxMs : this.#backoff.failed()
     this.#alarm = clock.at(clock.monotonic() + delay, () => this.#connect())
+  }
+
+  #countShortConnections(wasAccepted: boolean): void {
+    const { clock, outbound } = this.#options
+    const isShort = wasAccepted && clock.monotonic() - this.#acceptedAt < SHORT_CONNECTION_MS
+    if (!isShort || this.#isRenewing) {
+      this.#shortConnections = 0
+      this.#takeovers = 0
+      return
+    }
+    // The cause may be a poison message, which the outbound publisher detects.
+    if (outbound?.hasUnacknowledged() === true && mayBlameMessage(this.#endCode)) return
+    this.#shortConnections++
+    this.#takeovers = mayBeTakeover(this.#endCode) ? this.#takeovers + 1 : 0
   }
 
   /** In TLS 1.3, the client's handshake succeeds before the server checks the certificate. */
@@ -574,6 +616,7 @@ export class RemoteBroker {
   }
 
   #fail(what: string): void {
+    if (this.#state === 'closed') return
     const { host, port } = this.#options.address
     this.#state = 'closed'
     this.#alarm?.cancel()

@@ -126,6 +126,14 @@ export class PacketLink implements SocketEvents {
     this.sendBytes(this.#options.format.generate(packet, this.version))
   }
 
+  /** Returns false, without sending, if the packet exceeds the peer's Maximum Packet Size. */
+  sendIfFits(packet: Packet): boolean {
+    const bytes = this.#options.format.generate(packet, this.version)
+    if (bytes.length > this.#maxSentBytes) return false
+    this.sendBytes(bytes)
+    return true
+  }
+
   /**
    * Sends a PUBLISH packet. Returns false, without sending, if it exceeds the peer's Maximum Packet
    * Size [MQTT-3.1.2-24 in MQTT 5].

@@ -37,6 +37,7 @@ const PACKET_NAMES = (
 const CONNECT = 1
 const PUBLISH = 3
 const PUBACK_HEAD = 0x40
+const DISCONNECT_HEAD = 0xe0
 const PUBACK_SUCCESSES: readonly number[] = [REASONS.SUCCESS, REASONS.NO_MATCHING_SUBSCRIBERS]
 
 export function loadPacketFormat(): PacketFormat {
@@ -54,12 +55,22 @@ export function loadPacketFormat(): PacketFormat {
     if (bytes[0] === PUBACK_HEAD) return readPuback(bytes, version)
     // The layout comes first, because only its errors have the reason codes of MQTT 5.
     const ofFive = checkLayout(PACKET_NAMES[type]!, bytes, version)
+    // Section 2.4 allows this code in DISCONNECT. mqtt-packet follows 3.14.2.1, which omits it.
+    const reasonCode = bytes[0] === DISCONNECT_HEAD ? firstFieldOf(bytes) : undefined
+    if (reasonCode === REASONS.BAD_AUTHENTICATION_METHOD)
+      return { cmd: 'disconnect', reasonCode, ofFive: ofFive ?? {} }
     const packet = others[version](bytes) as Exclude<Mqtt.Packet, Mqtt.IPublishPacket>
     return ofFive === undefined ? packet : Object.assign(packet, { ofFive })
   }
   const generate = (packet: Mqtt.Packet, protocolVersion: Version = 4): Buffer =>
     library.generate(packet, { protocolVersion })
   return { generate, parse }
+}
+
+function firstFieldOf(bytes: Buffer): number | undefined {
+  const reader = new FieldReader(bytes, 1)
+  reader.varint(false)
+  return bytes[reader.at]
 }
 
 /** mqtt-packet rejects failure codes that the standard does not list, and Mosquitto sends 0x95. */

@@ -1,4 +1,4 @@
-// The reason codes of MQTT 5 (section 2.4) that Samsa sends or acts on.
+// The reason codes of MQTT 5 (section 2.4) that Samsa sends, acts on or reports.
 
 export const REASONS = {
   SUCCESS: 0,
@@ -22,26 +22,49 @@ export const REASONS = {
   SESSION_TAKEN_OVER: 0x8e,
   TOPIC_FILTER_INVALID: 0x8f,
   TOPIC_NAME_INVALID: 0x90,
+  PACKET_IDENTIFIER_IN_USE: 0x91,
   PACKET_IDENTIFIER_NOT_FOUND: 0x92,
+  RECEIVE_MAXIMUM_EXCEEDED: 0x93,
   TOPIC_ALIAS_INVALID: 0x94,
   PACKET_TOO_LARGE: 0x95,
+  MESSAGE_RATE_TOO_HIGH: 0x96,
   QUOTA_EXCEEDED: 0x97,
+  ADMINISTRATIVE_ACTION: 0x98,
   PAYLOAD_FORMAT_INVALID: 0x99,
+  RETAIN_NOT_SUPPORTED: 0x9a,
+  QOS_NOT_SUPPORTED: 0x9b,
+  USE_ANOTHER_SERVER: 0x9c,
+  SERVER_MOVED: 0x9d,
+  SHARED_SUBSCRIPTIONS_NOT_SUPPORTED: 0x9e,
+  CONNECTION_RATE_EXCEEDED: 0x9f,
   MAXIMUM_CONNECT_TIME: 0xa0,
+  SUBSCRIPTION_IDENTIFIERS_NOT_SUPPORTED: 0xa1,
+  WILDCARD_SUBSCRIPTIONS_NOT_SUPPORTED: 0xa2,
 } as const
+
+interface Explanation {
+  readonly reasonString?: string | undefined
+  readonly serverReference?: string | undefined
+}
 
 export function isFailure(reasonCode: number): boolean {
   return reasonCode >= REASONS.UNSPECIFIED_ERROR
 }
 
 /**
- * Formats a reason code for messages, as in `not authorized (0x87)`. Appends the peer's reason
- * string if it sent one.
+ * Formats a reason code for messages, as in `not authorized (0x87)`. Appends the Reason String
+ * and the Server Reference of the peer's packet.
  */
-export function reasonText(reasonCode: number, reasonString?: string): string {
+export function reasonText(
+  reasonCode: number,
+  { reasonString, serverReference }: Explanation = {},
+): string {
   const name = Object.entries(REASONS).find(([, code]) => code === reasonCode)?.[0] ?? 'reason code'
-  const text = `${name.toLowerCase().replaceAll('_', ' ')} (0x${reasonCode.toString(16)})`
-  return reasonString === undefined ? text : `${text}: ${reasonString}`
+  let text = `${name.toLowerCase().replaceAll('_', ' ')} (0x${reasonCode.toString(16)})`
+  if (reasonString !== undefined) text += `: ${reasonString}`
+  return serverReference === undefined
+    ? text
+    : `${text}; it refers to the server ${serverReference}`
 }
 
 /** Thrown when the peer sends invalid MQTT or exceeds a limit. The connection is then closed. */
