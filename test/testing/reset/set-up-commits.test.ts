@@ -75,6 +75,21 @@ test.each(['at once', "with the test's record", 'after the next reset'])(
   },
 )
 
+test('a late commit does not undo a commit of the present test', async () => {
+  const { run, commit, handle, lag } = await manualSuite()
+  await handle('set-up')
+  await run(async () => {
+    await handle('a')
+    await handle('b')
+  })
+  await run(async () => {
+    await handle('c')
+    await commit(2)
+    await commit(3)
+    expect(await lag()).toBe(0)
+  })
+})
+
 test("a late commit reaches the outer block, but not a sibling's record", async () => {
   const { fixture, commit, handle, lag } = await manualSuite()
   const step = (scopes: string[], setUp?: string) =>
