@@ -79,4 +79,20 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     await left
     expect(await next()).toBe('a')
   })
+
+  test('a wait with a predicate that outlasts a reset does not take a later record', async () => {
+    const seen = Promise.withResolvers<void>()
+    const isLater = ({ value }) => {
+      seen.resolve()
+      return value === 'later'
+    }
+    await kafka.produce('invoices', 'earlier')
+    const left = kafka.waitFor('invoices', isLater, { timeoutMs: 60_000 })
+    await seen.promise
+    await kafka.reset()
+    await kafka.produce('invoices', 'later', 'later')
+    await left
+    await kafka.produce('invoices', 'last')
+    expect([await next(), await next()]).toEqual(['later', 'later'])
+  })
 })
