@@ -81,7 +81,7 @@ final class ControlPort {
     cleanUp(() -> counters.removeIf(refresh -> !refresh.getAsBoolean()));
   }
 
-  /** Notes a test that no reset precedes. Only the report of its failure depends on that. */
+  /** Notes a test that no reset precedes. Its waits and its failure report begin here. */
   void startTest(String runner) {
     cleanUp(() -> post("/running-test", Map.of("runner", runner)));
   }
