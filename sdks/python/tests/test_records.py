@@ -154,12 +154,12 @@ def test_an_error_in_a_predicate_reaches_the_test(kafka: Kafka) -> None:
 
 
 def test_a_wait_without_criteria_returns_the_next_record(kafka: Kafka) -> None:
-    for value in "abcde":
+    for value in "abcdefg":
         kafka.produce("orders", value, partition=0)
-    kafka.wait_for("orders", lambda record: record.value == "b")
-    kafka.wait_for("orders", value="c")
-    kafka.wait_for("orders", count=4)
-    assert [kafka.wait_for("orders").value for _ in range(2)] == ["a", "e"]
+    kafka.wait_for("orders", count=2)
+    kafka.wait_for("orders", value="d")
+    kafka.wait_for("orders", lambda record: record.value in ("e", "f"), count=2)
+    assert [kafka.wait_for("orders").value for _ in range(2)] == ["c", "g"]
     with pytest.raises(WaitTimeout, match="Earlier waits have returned every record"):
         kafka.wait_for("orders", timeout=0)
     assert kafka.wait_for("orders", count=1).value == "a"

@@ -1,5 +1,6 @@
 // The arguments of `waitFor`, which the fixture and `remoteKafka` share.
 import { isObject } from '../../../base/built-in-types.ts'
+import type { KafkaRecord } from '../records/record.ts'
 import type { Matches, WantedRecord } from '../waits/topic-reader.ts'
 import type { RecordWaitOptions, WaitOptions } from '../waits/waits.ts'
 import { checkInteger, checkMatch, checkWait, rejectValue } from './arguments.ts'
@@ -32,14 +33,17 @@ export function recordWaitOf(topic: string, second: unknown, third: unknown): Re
 
 export function nthMatch(topic: string, matches: Matches, count: number): WantedRecord {
   checkInteger('count', count, 1)
-  let found = 0
+  const counted: KafkaRecord[] = []
   return {
+    counted,
     matches: (record, all) => {
       // After a failover, the topic is read again from its start.
-      if (all.length === 1) found = 0
-      return checkMatch(matches(record, all)) && ++found >= count
+      if (all.length === 1) counted.length = 0
+      return checkMatch(matches(record, all)) && counted.push(record) >= count
     },
     shortfall: () =>
-      found === 0 ? undefined : `Only ${found} of ${count} records in topic ${topic} matched`,
+      counted.length === 0
+        ? undefined
+        : `Only ${counted.length} of ${count} records in topic ${topic} matched`,
   }
 }

@@ -74,7 +74,7 @@ export const recordRoutes: readonly Route[] = [
       const wanted = criteriaFrom(request)
       const options = { signal, ...timeoutIn(wanted['timeoutMs']) }
       const isMatch = (record: KafkaRecord): boolean => matchesRecord(record, wanted)
-      const { matches, shortfall } = nthMatch(
+      const { matches, shortfall, counted } = nthMatch(
         path['topic']!,
         isMatch,
         (wanted['count'] as number | undefined) ?? 1,
@@ -84,6 +84,7 @@ export const recordRoutes: readonly Route[] = [
         source === null ? filterOfFields(wanted) : { ...filterOfSource(source), isRemote: true }
       const wait = {
         matches,
+        counted,
         wantsNext: Object.keys(wanted).every((name) => name === 'timeoutMs'),
         isStep: source !== null,
         // With a filter, the caller counts the matches.

@@ -39,14 +39,14 @@ export class ReturnedRecords {
   /** With `withEarlier`, it also adds the records that precede this one in its partition. */
   add(topic: string, place: RecordPlace, withEarlier = false): void {
     if (!withEarlier && this.has(topic, place)) return
-    if (++this.#entries > MAX_ENTRIES)
-      throw usageFailure(`More than ${MAX_ENTRIES} waits have returned a record. Call reset().`)
     const ofTopic = this.#ofTopic(topic) ?? { id: this.#idOf(topic), partitions: new Map() }
     this.#topics.set(topic, ofTopic)
     const offsets = ofTopic.partitions.get(place.partition) ?? { before: 0, others: new Set() }
     ofTopic.partitions.set(place.partition, offsets)
     if (withEarlier) offsets.before = Math.max(offsets.before, place.offset + 1)
-    else offsets.others.add(place.offset)
+    else if (place.offset === offsets.before) offsets.before++
+    else if (++this.#entries <= MAX_ENTRIES) offsets.others.add(place.offset)
+    else throw usageFailure(`Waits have matched more than ${MAX_ENTRIES} records. Call reset().`)
   }
 
   clear(): void {

@@ -40,11 +40,12 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     expect(await second).toBe('b')
   })
 
-  test('skips the results of waits with a predicate or a count, which skip nothing', async () => {
-    await kafka.produce('invoices', 'a', 'b', 'c', 'd')
-    await kafka.waitFor('invoices', ({ value }) => value === 'b')
-    await kafka.waitFor('invoices', { count: 3 })
-    expect([await next(), await next()]).toEqual(['a', 'd'])
+  test('skips what waits with a predicate or a count have matched, and they skip nothing', async () => {
+    await kafka.produce('invoices', 'a', 'b', 'c', 'd', 'e', 'f', 'g')
+    await kafka.waitFor('invoices', { count: 2 })
+    await kafka.waitFor('invoices', ({ value }) => value === 'd')
+    await kafka.waitFor('invoices', ({ value }) => value >= 'e', { count: 2 })
+    expect([await next(), await next()]).toEqual(['c', 'g'])
     expect((await kafka.waitFor('invoices', () => true)).value).toBe('a')
     expect((await kafka.waitFor('invoices', { count: 1 })).value).toBe('a')
   })

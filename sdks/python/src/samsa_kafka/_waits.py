@@ -121,15 +121,16 @@ def wait_for_match(
             f"Invalid predicate: expected a function that is not async, got {matches!r}. To match "
             "a field, use key=, value=, json= or headers=."
         )
-    found = _wait_in_steps(lease, topic_path, matches, count, timeout_ms)
-    place = {"partition": found.partition, "offset": found.offset}
-    lease.call("POST", f"{topic_path}/returned", place)
-    return found
+    counted = _wait_in_steps(lease, topic_path, matches, count, timeout_ms)
+    for record in counted:
+        place = {"partition": record.partition, "offset": record.offset}
+        lease.call("POST", f"{topic_path}/returned", place)
+    return counted[-1]
 
 
 def _wait_in_steps(
     lease: Lease, topic_path: str, matches: Predicate, count: int, timeout_ms: int
-) -> Record:
+) -> list[Record]:
     # With a filter, the broker does not count the record of a wait as returned to the test.
     applied = {"filter": predicate_text(matches)}
 
@@ -145,7 +146,7 @@ def _wait_in_steps(
         lines = lease.call("GET", f"{topic_path}/records", query={**_UNTRACED, **DECODE})
         return [record_from_json(each) for each in lines]
 
-    def find_before(deadline: PendingResponse) -> Record | None:
+    def find_before(deadline: PendingResponse) -> list[Record] | None:
         with wait_for_count(1, MAX_TIMEOUT_MS, {**applied, **_UNTRACED}) as arrival:
             if _is_first_to_respond(deadline, arrival):
                 return None
@@ -171,7 +172,7 @@ def _wait_in_steps(
                         return found
         return None
 
-    def find_in(known: Mapping[tuple[int, int], Record]) -> Record | None:
+    def find_in(known: Mapping[tuple[int, int], Record]) -> list[Record] | None:
         return _find([known[place] for place in sorted(known)], matches, count)
 
     # A wait that cannot succeed is the deadline. The broker extends it while a hazard holds records
@@ -206,15 +207,17 @@ def _is_first_to_respond(deadline: PendingResponse, other: PendingResponse | Lin
     return deadline in ready or not ready
 
 
-def _find(records: list[Record], matches: Callable[..., object], count: int) -> Record | None:
+def _find(records: list[Record], matches: Callable[..., object], count: int) -> list[Record] | None:
+    """Returns the first `count` matching records, if there are as many."""
     so_far: list[Record] = []
+    counted: list[Record] = []
     more = [so_far] if _requires_second_argument(matches) else []
     for record in records:
         so_far.append(record)
         if matches(record, *more):
-            count -= 1
-            if count <= 0:
-                return record
+            counted.append(record)
+            if len(counted) >= count:
+                return counted
     return None
 
 
