@@ -87,7 +87,8 @@ export class Cleaner {
     assert(firstDirtyOffset < upTo, 'a cleaning has something to clean')
     this.#options = options
     this.#truncations = log.cleaned.cuts
-    this.#now = log.context().clock.now()
+    const { clock, arrivalClock } = log.context()
+    this.#now = log.limits.agesByArrival === true ? arrivalClock.now() : clock.now()
     this.#endOffset = firstDirtyOffset
     this.#nextBase = log.segments().first().baseOffset
   }

@@ -21,6 +21,8 @@ export class StoredArrivals {
   #coveredEnd = 0
   /** True if the last write failed, so that the file may cover less. */
   #hasFailed = false
+  /** True if the times have changed since the last write, because the wall clock has jumped. */
+  #isShifted = false
 
   constructor(context: LogContext, segments: SegmentList, epochs: LeaderEpochs) {
     this.#context = context
@@ -38,7 +40,18 @@ export class StoredArrivals {
       segment.firstArrivalMs = entryOf(segment.baseOffset)?.firstMs ?? now
       segment.lastArrivalMs = entryOf(endOffset - 1)?.lastMs ?? now
     }
+    this.#context.arrivalClock.onJump = (ms) => this.#shift(ms)
     this.store(ends.logEndOffset)
+  }
+
+  /** Moves the arrival times along with the clock, so that every record keeps its age. */
+  #shift(ms: number): void {
+    for (const segment of this.#segments) {
+      if (segment.lastArrivalMs === -1) continue
+      segment.firstArrivalMs += ms
+      segment.lastArrivalMs += ms
+    }
+    this.#isShifted = true
   }
 
   /** Returns the entries that describe the log's records. If others exist, removes the file. */
@@ -60,14 +73,17 @@ export class StoredArrivals {
     return entries.slice(0, Math.max(0, stale))
   }
 
-  /** Writes the file if records age by arrival and it does not cover them all. Never throws. */
+  /** Writes the file if records age by arrival and it is out of date. Never throws. */
   store(writtenEndOffset: number): void {
-    const { fs, directory, limits, report } = this.#context
+    const { fs, directory, limits, report, arrivalClock } = this.#context
     if (limits.agesByArrival !== true) return
-    if (writtenEndOffset === this.#coveredEnd && !this.#hasFailed) return
+    // The clock notices a jump only when it is read.
+    arrivalClock.now()
+    if (writtenEndOffset === this.#coveredEnd && !this.#hasFailed && !this.#isShifted) return
     const entries = this.entries(writtenEndOffset)
     if (entries.length === 0) return
     this.#coveredEnd = writtenEndOffset
+    this.#isShifted = false
     try {
       writeArrivals(fs, directory, entries)
       this.#hasFailed = false
@@ -80,6 +96,7 @@ export class StoredArrivals {
   }
 
   entries(writtenEndOffset: number): ArrivalEntry[] {
+    this.#context.arrivalClock.now()
     return this.#ranges(writtenEndOffset).map(({ segment, endOffset }) => ({
       endOffset,
       leaderEpoch: this.#epochBefore(endOffset),

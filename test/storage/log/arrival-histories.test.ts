@@ -17,6 +17,7 @@ class Replica extends ArrivalReplica {
   readonly arrivedAt = new Map<number, number>()
   /** The last time at which arrival times may have been lost. */
   lostAt = 0
+  wasOpenedBehind = false
 
   /** Checks retention against the true arrival times. */
   checkRetention(): void {
@@ -102,9 +103,12 @@ class History {
     expect(replica.offsets().filter(isOverdue)).toEqual([])
   }
 
-  /** A new process cannot know that the clock is wrong, so the clock is corrected first. */
+  /** The clock may be wrong at the open. Only a running log can notice its correction. */
   #reopen(replica: Replica): void {
     replica.behindMs = 0
+    if (replica.wasOpenedBehind) replica.checkRetention()
+    replica.behindMs = this.#pick([0, 0, 3 * RETENTION_MS])
+    replica.wasOpenedBehind = replica.behindMs > 0
     const mtimeMs = this.#pick([1, 2 * NOW])
     const before = replica.log.arrivals()
     const isClean = this.#pick([true, false])
@@ -115,7 +119,7 @@ class History {
       () => replica.copy(mtimeMs, false),
     ]
     this.#pick(isClean ? clean : unclean)()
-    if (!isClean) replica.lostAt = replica.clock.now()
+    if (!isClean || replica.wasOpenedBehind) replica.lostAt = replica.clock.now()
     if (isClean && !this.#isCompacted) expect(replica.log.arrivals()).toEqual(before)
     // A replica that has lost records must not lead a follower that still has them.
     if (this.leader.log.logEndOffset < this.follower.log.logEndOffset) this.#elect()

@@ -4,9 +4,9 @@ import { expect, test } from 'vitest'
 import { AdjustableClock } from '../../../src/testing/brokers/adjustable-clock.ts'
 import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { verifyLog } from '../../../storage/inspect/verify.ts'
-import { bases } from '../cleaner/cleaner-kit.ts'
+import { bases, DAY } from '../cleaner/cleaner-kit.ts'
 import { ArrivalReplica, HOUR_MS, RETENTION_MS } from './arrival-replica.ts'
-import { NOW } from './log-kit.ts'
+import { NOW, replayed } from './log-kit.ts'
 
 const FILE = '/logs/t-0/samsa.arrivals'
 
@@ -118,6 +118,56 @@ test('records expire on time although the clock stays set back, also after a res
   put(kit)
   expect(kit.log.arrivals()).toMatchObject([{ lastMs: NOW }])
   expectToExpireIn(kit, RETENTION_MS)
+})
+
+test.each<[string, (kit: ArrivalReplica) => void]>([
+  ['a retention check', (kit) => kit.retain()],
+  ['a restart', (kit) => kit.restart()],
+  ['a move', (kit) => kit.move()],
+  [
+    'a retention check and a crash',
+    (kit) => {
+      kit.retain()
+      kit.crash()
+    },
+  ],
+])('a log that opens with the clock set back keeps its records after %s', (_, afterCorrection) => {
+  const kit = new ArrivalReplica()
+  kit.behindMs = 5 * RETENTION_MS
+  kit.restart()
+  put(kit)
+  kit.retain()
+  kit.clock.advance(HOUR_MS)
+  kit.behindMs = 0
+  afterCorrection(kit)
+  expectToExpireIn(kit, RETENTION_MS - HOUR_MS)
+})
+
+test('a jump of the clock keeps the age of every segment, also of an earlier run', () => {
+  const kit = withRecord(2 * HOUR_MS)
+  kit.restart()
+  kit.seal()
+  put(kit)
+  kit.behindMs = -5 * RETENTION_MS
+  expectToExpireIn(kit, RETENTION_MS - 2 * HOUR_MS)
+  expectToExpireIn(kit, 2 * HOUR_MS - 1)
+})
+
+test('a compaction while the clock is set back does not shorten delete.retention.ms', () => {
+  const kit = withRecord(0)
+  const hasTombstoneAfterCompaction = (): boolean => {
+    kit.sealAll()
+    kit.clean()
+    return replayed(kit.log, 0).some(([offset]) => offset === 1)
+  }
+  kit.put([['k', null]])
+  kit.behindMs = 5 * DAY
+  expect(hasTombstoneAfterCompaction()).toBe(true)
+  kit.behindMs = 0
+  kit.clock.advance(DAY - 1)
+  expect(hasTombstoneAfterCompaction()).toBe(true)
+  kit.clock.advance(1)
+  expect(hasTombstoneAfterCompaction()).toBe(false)
 })
 
 test("a test's advance of both clocks counts once", () => {
