@@ -1,14 +1,12 @@
 // Compresses data chunk by chunk into a single stream that any decoder for the codec can read,
 // without keeping a large input in memory. Chunks are normally compressed independently. However,
-// gzip uses the previous chunk as its dictionary, and zstd may buffer up to NATIVE_ZSTD_BYTES to
-// compress the whole input at once.
+// gzip uses the previous chunk as its dictionary, and zstd keeps one encoder for all chunks.
 import { assert } from '../../../base/assert.ts'
 import { zlib } from '../native.ts'
 import { DEFLATE_WINDOW_BYTES } from './inflate.ts'
 import { lz4Compress } from './lz4.ts'
 import { snappyCompress } from './snappy.ts'
-import { zstdEncodeBlocks } from './zstd-encode.ts'
-import { zstdCompress } from './zstd.ts'
+import { zstdCompress, ZstdStream } from './zstd-encode.ts'
 
 /**
  * The target chunk size. Smaller chunks compress poorly, and larger ones block the event loop for
@@ -16,10 +14,10 @@ import { zstdCompress } from './zstd.ts'
  */
 export const CHUNK_BYTES = 256 * 1024
 /**
- * The maximum input that is buffered for node:zlib's zstd encoder, which compresses better than
- * ours but needs the whole input at once.
+ * zstd input up to this size is compressed in one call, so that the frame declares its content
+ * size, from which clients allocate their buffer.
  */
-const NATIVE_ZSTD_BYTES = 8 * 1024 * 1024
+const MAX_BUFFERED_ZSTD_BYTES = 8 * 1024 * 1024
 
 export interface ChunkEncoder {
   /** Adds a chunk. The caller may reuse its buffer after the call. */
@@ -122,41 +120,30 @@ class GzipChunkEncoder implements ChunkEncoder {
 }
 
 /**
- * A frame header with no content size and a 1 MB window (RFC 8878, 3.1.1.1), which is the encoder's
- * maximum match distance.
+ * Writes a single frame. With several, clients that call `zlib.zstdDecompressSync` would lose
+ * records, because it ignores all but the first frame in Node 26.1, for example.
  */
-const ZSTD_HEADER = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 10 << 3])
-/** An empty raw block that is marked as the last block. */
-const ZSTD_END = Buffer.from([1, 0, 0])
-
 class ZstdChunkEncoder implements ChunkEncoder {
   readonly #level: number | undefined
-  /** Input buffered for the zstd in node:zlib. Undefined if it has grown too large. */
-  #buffered: Buffer[] | undefined = []
+  #buffered: Buffer[] = []
   #bufferedBytes = 0
-  readonly #parts: Uint8Array[] = [ZSTD_HEADER]
+  #stream: ZstdStream | undefined
 
   constructor(level?: number) {
     this.#level = level
   }
 
   add(chunk: Uint8Array): void {
-    if (this.#buffered === undefined) return this.#encode(chunk)
+    if (this.#stream !== undefined) return this.#stream.add(chunk)
     this.#buffered.push(Buffer.from(chunk))
     this.#bufferedBytes += chunk.length
-    if (this.#bufferedBytes <= NATIVE_ZSTD_BYTES) return
-    const kept = this.#buffered
-    this.#buffered = undefined
-    for (const one of kept) this.#encode(one)
+    if (this.#bufferedBytes <= MAX_BUFFERED_ZSTD_BYTES) return
+    this.#stream = new ZstdStream(this.#level)
+    for (const one of this.#buffered) this.#stream.add(one)
+    this.#buffered = []
   }
 
   end(): Uint8Array {
-    if (this.#buffered !== undefined)
-      return zstdCompress(Buffer.concat(this.#buffered), this.#level)
-    return Buffer.concat([...this.#parts, ZSTD_END])
-  }
-
-  #encode(chunk: Uint8Array): void {
-    if (chunk.length > 0) this.#parts.push(zstdEncodeBlocks(chunk))
+    return this.#stream?.end() ?? zstdCompress(Buffer.concat(this.#buffered), this.#level)
   }
 }

@@ -2,7 +2,6 @@
 // without dictionaries. This file reads the headers, and libzstd decodes the blocks. The frame
 // checksum is skipped, because the batch CRC already covers the data.
 import { uintLeAt } from '../../../base/little-endian.ts'
-import { zlib } from '../native.ts'
 import { Libzstd, ZSTD_BLOCK_BYTES } from './libzstd.ts'
 import { type Decoding, NO_BYTES } from './decoding.ts'
 
@@ -22,15 +21,6 @@ const MAX_WINDOW_BYTES = 2 ** 27
 const EXTRA_HISTORY_BYTES = 1.25 * 1024 * 1024
 /** The magic number, no flags, and a window descriptor that `simpleHeader` fills in. */
 const sharedHeader = Uint8Array.of(0x28, 0xb5, 0x2f, 0xfd, 0, 0)
-
-/** Compresses to one frame. */
-export function zstdCompress(bytes: Uint8Array, level = 3): Uint8Array {
-  const { constants, zstdCompressSync } = zlib()
-  const { ZSTD_c_compressionLevel: levelKey, ZSTD_c_targetLength: lengthKey } = constants
-  // Node takes -1 for "not set". Negative levels differ only in their target length.
-  const params = level === -1 ? { [levelKey]: -2, [lengthKey]: 1 } : { [levelKey]: level }
-  return zstdCompressSync(bytes, { params })
-}
 
 interface Frame {
   /** Where the blocks start. */

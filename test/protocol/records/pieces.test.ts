@@ -77,7 +77,7 @@ describe('chunked decompression', () => {
     'decompresses 24 MB in a few MB of memory and stops at the limit (codec %i)',
     (codec) => {
       const text = Buffer.alloc(24 * MB, 'some text, ')
-      // The zstd of node:zlib requests a larger window.
+      // The default level of zstd requests a larger window.
       const packed = codec === ZSTD ? zstdEncode(text) : codecs.compress(codec, text)
       const all = inPieces(codec, packed, 24 * MB)
       expect([all.fault, all.output.length]).toEqual([undefined, 24 * MB])

@@ -1,7 +1,7 @@
-import { zstdEncodeBlocks } from '../../../../protocol/records/compression/zstd-encode.ts'
+import { constants, zstdCompressSync } from 'node:zlib'
 
-/** Returns the blocks of Samsa's own encoder in a frame whose byte 5 declares a window of 1 MB. */
+/** Returns a frame without a content size, whose byte 5 declares a window of 128 KB. */
 export function zstdEncode(bytes: Uint8Array): Buffer {
-  const header = Buffer.of(0x28, 0xb5, 0x2f, 0xfd, 0, 10 << 3)
-  return Buffer.concat([header, zstdEncodeBlocks(bytes), Buffer.of(1, 0, 0)])
+  const params = { [constants.ZSTD_c_windowLog]: 17, [constants.ZSTD_c_contentSizeFlag]: 0 }
+  return zstdCompressSync(bytes, { params })
 }
