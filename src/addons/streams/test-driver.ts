@@ -247,6 +247,11 @@ export class TopologyTestDriver {
     return this.#counts.list()
   }
 
+  /** Aborts the asynchronous functions that are still running. */
+  [Symbol.dispose](): void {
+    this.#task.close()
+  }
+
   #store(name: string): StateStore | undefined {
     return this.#task.stores.get(name) ?? this.#globalStores.get(name)
   }

@@ -117,6 +117,15 @@ test.each(sampleAt([1], GUARANTEES))(
   },
 )
 
+test('`await using` closes the application', async () => {
+  const streams = await run(await cluster({ lines: 1, words: 1 }), wordCount())
+  {
+    await using _ = streams
+    expect(streams.state).not.toBe('NOT_RUNNING')
+  }
+  expect(streams.state).toBe('NOT_RUNNING')
+})
+
 test.each(sampleAt([0], GUARANTEES))(
   'a second instance takes over tasks with their state, and hands them back (%s)',
   async (processingGuarantee) => {

@@ -146,3 +146,20 @@ test.each([
 ])('the error of a callback says that the record is a tombstone (%#)', (define) => {
   expect(() => drive(define).input.pipeInput('k', null)).toThrow(/offset 0 of in-0.*is a tombstone/)
 })
+
+test('`using` aborts the pending calls', async () => {
+  const signals: AbortSignal[] = []
+  const { driver, input } = drive((builder) =>
+    builder.stream('in', text).mapValuesAsync((_value, _key, { signal }) => {
+      signals.push(signal)
+      return new Promise(() => undefined)
+    }),
+  )
+  {
+    using _ = driver
+    input.pipeInput('a', 'b')
+    expect(signals.map((one) => one.aborted)).toEqual([false])
+  }
+  expect(signals.map((one) => one.aborted)).toEqual([true])
+  await expect(driver.settled()).rejects.toMatchObject({ code: 'CLOSED' })
+})
