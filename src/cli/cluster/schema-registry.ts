@@ -34,8 +34,7 @@ export async function openRegistry(
   const network = await plain.network()
   const security = await loginSecurity(secured)
   // The bootstrap servers are known once the nodes run. Until then, callers wait.
-  let setLogins!: (logins: RestGuard['identify']) => void
-  const logins = new Promise<RestGuard['identify']>((resolve) => (setLogins = resolve))
+  const { promise: logins, resolve: setLogins } = Promise.withResolvers<RestGuard['identify']>()
   const identify: RestGuard['identify'] =
     security === undefined
       ? () => ({ mayWrite: () => true })

@@ -61,8 +61,7 @@ export class WorkerSearch implements Programs {
         this.release()
       }),
     )
-    let release!: () => void
-    const released = new Promise<undefined>((resolve) => (release = () => resolve(undefined)))
+    const { promise: released, resolve: release } = Promise.withResolvers<void>()
     this.#waiting.add(release)
     try {
       const found = await Promise.race([this.#programs.behind(connection), released])

@@ -376,7 +376,7 @@ function parseHeaders(headers: unknown): RecordHeader[] {
 function parseBytes(value: unknown, field: string): Uint8Array | null {
   if (value === null) return null
   if (typeof value === 'string') {
-    if (/\p{Surrogate}/u.test(value)) throw invalid(field, value, 'text without lone surrogates')
+    if (!value.isWellFormed()) throw invalid(field, value, 'text without lone surrogates')
     return Buffer.from(value)
   }
   if (!isBase64(value)) throw invalid(field, value, 'a string, null or {"base64": "..."}')

@@ -90,8 +90,7 @@ export class RestPort<User = RestUser> {
   readonly #server: Server
   readonly #sockets = new Map<object, Socket>()
   readonly #logins = new WeakMap<object, Login<User>>()
-  readonly #handler: Promise<RestHandler<User>>
-  #serve!: (handler: RestHandler<User>) => void
+  readonly #handler = Promise.withResolvers<RestHandler<User>>()
   #listening!: Listening
   #heldBytes = 0
   #pending = 0
@@ -101,9 +100,6 @@ export class RestPort<User = RestUser> {
 
   private constructor(options: RestPortOptions<User>) {
     this.#options = options
-    this.#handler = new Promise((resolve) => {
-      this.#serve = resolve
-    })
     // Keep idle connections open, because clients reuse them and not all clients retry a request
     // that fails.
     const { clock, isStream } = options
@@ -128,7 +124,7 @@ export class RestPort<User = RestUser> {
   }
 
   serve(handler: RestHandler<User>): void {
-    this.#serve(handler)
+    this.#handler.resolve(handler)
   }
 
   /** Accepts a connection, which may also have arrived at a port owned by another component. */
@@ -164,7 +160,7 @@ export class RestPort<User = RestUser> {
     const held = { bytes: 0 }
     try {
       this.#rejectCrossOrigin(request)
-      const handler = await this.#handler
+      const handler = await this.#handler.promise
       const user = await this.#userOf(request)
       const isStream = this.#options.isStream?.(request) === true
       if (isStream) sendContinue(request, response)

@@ -73,8 +73,7 @@ function passwordsIn([name, value]: readonly [string, string]): string[] {
 
 /** Returns a password as it appears in plain text, in a quoted string and in a URL. */
 function spellingsOf(password: string): string[] {
-  // The round trip replaces lone surrogates, which encodeURIComponent rejects.
-  const inUrl = encodeURIComponent(Buffer.from(password).toString())
+  const inUrl = encodeURIComponent(password.toWellFormed())
   return [password, JSON.stringify(password).slice(1, -1), inUrl]
 }
 

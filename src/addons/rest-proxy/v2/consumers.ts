@@ -101,7 +101,7 @@ function create({ request, instances, session, base }: Call, group: string): Ser
     )
   }
   // Replace lone surrogates, which cannot be encoded in a URL.
-  const named = wanted && Buffer.from(wanted).toString()
+  const named = wanted?.toWellFormed()
   if (hasSchema(settings.format)) session.schemas.requireRegistry()
   const name = instances.create(session, named, settings)
   const path = `consumers/${encodeURIComponent(group)}/instances/${encodeURIComponent(name)}`
