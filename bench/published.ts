@@ -31,7 +31,7 @@ const NEW_USER = ['samsa-development', 'apache', 'apache-small', 'kfake'] as con
 
 /** The sections of the short run. */
 const SHORT: readonly Section[] = [
-  { title: 'Startup', entries: [{ name: 'start', peers: NEW_USER }] },
+  { title: 'Startup', entries: [{ name: 'start', peers: [...NEW_USER, 'samsa-prebuilt'] }] },
   { title: 'Memory', entries: [{ name: 'memory', peers: NEW_USER }] },
 ]
 

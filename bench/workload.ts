@@ -5,7 +5,8 @@ import type { TlsListener } from './servers/tls-listener.ts'
 
 /**
  * The programs that can be measured. The `samsa-*` peers are Samsa with other settings, without
- * the native module (`samsa-portable`), or from another built checkout (`$BENCH_BEFORE`).
+ * the native module (`samsa-portable`), with the code cache of its build (`samsa-prebuilt`), or from
+ * another built checkout (`$BENCH_BEFORE`).
  * `apache-small` is Apache Kafka tuned for a quick start and little memory.
  */
 export const PEERS = [
@@ -15,6 +16,7 @@ export const PEERS = [
   'samsa-development',
   'samsa-memory',
   'samsa-portable',
+  'samsa-prebuilt',
   'samsa-before',
   'sink',
   'mock',

@@ -1,5 +1,6 @@
 // Loads the chunks of the command line or the test fixture as they are required, with the code that
-// V8 compiled in earlier runs, and saves the compiled code for the next run (docs/decisions/0006).
+// V8 compiled in earlier runs or during the build, and saves the compiled code for the next run
+// (docs/decisions/0006).
 //
 // The fixture does not use the cache in Jest, in Vitest's vmThreads and vmForks pools, in a bundle,
 // or on Bun and Deno.
@@ -7,6 +8,7 @@
 const {
   accessSync,
   constants,
+  existsSync,
   mkdirSync,
   readdirSync,
   renameSync,
@@ -18,11 +20,15 @@ const { createRequire } = require('node:module')
 const { homedir, tmpdir } = require('node:os')
 const path = require('node:path')
 const { pathToFileURL } = require('node:url')
-const { cachedDataVersionTag, getHeapCodeStatistics } = require('node:v8')
+const { getHeapCodeStatistics } = require('node:v8')
 const vm = require('node:vm')
 const { crc32 } = require('node:zlib')
 const { joinChunks, openChunks } = require('./chunk-file.cjs')
 
+/** This folder next to the program has the cache files that prebuild-cache.cjs wrote. */
+const PREBUILT_FOLDER = 'code-cache'
+/** V8's cached data starts with hashes of its version, source length, flags and snapshot. */
+const V8_HEADER_BYTES = 20
 /** Several files are kept because other Samsa versions and checkouts share the directory. */
 const MAX_FILES = 16
 /**
@@ -34,16 +40,20 @@ const REWRITE_RATIO = 1.05
 /**
  * Runs the first named chunk of `file`, and returns its exports and a `keep` function. `keep` saves the
  * compiled code in `directory`, if there is one, unless the code came from the cache and little more
- * was compiled. Cache errors are ignored, and the chunks are then compiled as usual.
+ * was compiled. A file in `directory` takes precedence over a prebuilt one, which it extends.
+ * Cache errors are ignored, and the chunks are then compiled as usual.
  * `closesFiles` reads all chunks into memory at once.
  * `measure` returns how much has been compiled, and is given its result for the cached code.
  */
 function loadWithCodeCache(file, directory, options = {}) {
   const { measure = bytecodeOfProcess, requireOutside = createRequire(file), closesFiles } = options
   const source = openChunks(file, closesFiles)
-  const locate = () => attempt(() => ifOwned(path.join(directory, cacheName(file, source))))
-  const cacheFile = directory && locate()
-  let cache = cacheFile && attempt(() => openChunks(cacheFile, closesFiles))
+  const locate = (folder) => attempt(() => path.join(folder, cacheName(file, source)))
+  const open = (one) =>
+    one && existsSync(one) ? attempt(() => openChunks(one, closesFiles)) : undefined
+  const cacheFile = directory && attempt(() => ifOwned(locate(directory)))
+  // A prebuilt file may have any owner, because that user could replace the program too.
+  let cache = isDisabled() ? undefined : (open(cacheFile) ?? open(locate(prebuiltDirectory(file))))
   const url = pathToFileURL(file).href
   const [loaded, scripts] = [new Map(), new Map()]
   let isFromCache = true
@@ -51,12 +61,14 @@ function loadWithCodeCache(file, directory, options = {}) {
   function run(name) {
     const entry = source.entries.get(name)
     if (entry === undefined) return requireOutside(name)
-    const cachedData = attempt(() => readIntact(cache, name))
+    const text = source.read(entry)
+    const ofText = attempt(() => crc32(text))
+    const cachedData = attempt(() => readIntact(cache, name, ofText))
     const settings = { filename: file, lineOffset: entry.note, cachedData }
-    const script = new vm.Script(source.read(entry).toString('latin1'), settings)
+    const script = new vm.Script(text.toString('latin1'), settings)
     // Deno reports `cachedDataRejected: false` even if it was given no cached data.
     if (cachedData === undefined || script.cachedDataRejected !== false) isFromCache = false
-    scripts.set(name, script)
+    scripts.set(name, { script, ofText })
     const chunk = { exports: {} }
     script.runInThisContext()(chunk, requireChunk, url)
     return chunk.exports
@@ -71,8 +83,8 @@ function loadWithCodeCache(file, directory, options = {}) {
     const compiled = measure(cache?.note)
     // Bun has no V8 and reports 0. Its cached data covers the whole file, and slows every command.
     const isUseless = compiled === 0 || (isFromCache && compiled < cache?.note * REWRITE_RATIO)
-    // The location differs after a new build, and if a test has replaced the file system.
-    const isDue = cacheFile && !isUseless && locate() === cacheFile
+    // The name changes with V8's flags, and the program is gone if a test replaced the file system.
+    const isDue = cacheFile && !isUseless && locate(directory) === cacheFile && existsSync(file)
     const bytes =
       isDue && attempt(() => prepareDirectory(directory) && updatedCache(cache, scripts, compiled))
     cache?.close()
@@ -91,12 +103,20 @@ function loadWithCodeCache(file, directory, options = {}) {
  * test, a home in the temporary directory belongs to that test, which may check what it contains.
  */
 function cacheDirectory({ isInTest = false } = {}) {
-  if (process.env.NODE_DISABLE_COMPILE_CACHE !== undefined) return undefined
+  if (isDisabled()) return undefined
   const home = attempt(homedir) ?? ''
   const inHome = isInTest && home.startsWith(tmpdir() + path.sep) ? '' : path.join(home, '.cache')
   // The XDG specification says to ignore a relative path.
   const base = [process.env.XDG_CACHE_HOME ?? '', inHome].find((one) => path.isAbsolute(one))
   return base && path.join(base, 'samsa', 'code')
+}
+
+function prebuiltDirectory(file) {
+  return path.join(path.dirname(file), PREBUILT_FOLDER)
+}
+
+function isDisabled() {
+  return process.env.NODE_DISABLE_COMPILE_CACHE !== undefined
 }
 
 /**
@@ -129,31 +149,35 @@ function attempt(action) {
 }
 
 /**
- * The note is a hash of the build, because all files in tarballs have the same time. The time
- * detects an edit after the build, and the tag stands for V8's version and flags. Cached code
- * contains its file's path, which stack traces show, so each copy of the package has its own cache.
+ * The name has nothing of this machine or of the package's location, so a prebuilt file can move.
+ * The note is a hash of the build. `cachedDataVersionTag` would include the processor's features,
+ * on which bytecode does not depend, so V8's own header stands for its flags.
  */
 function cacheName(file, { note }) {
-  const { mtimeMs } = statSync(file)
-  const runtime = [process.version, process.arch, attempt(cachedDataVersionTag)]
-  return [path.basename(file), crc32(file), note, Math.round(mtimeMs), ...runtime].join('-')
+  const header = new vm.Script('').createCachedData().subarray(0, V8_HEADER_BYTES)
+  return [path.basename(file), note, process.version, process.arch, crc32(header)].join('-')
 }
 
-/** Each chunk has a checksum, because V8 runs corrupted cached code without noticing. */
-function readIntact(cache, name) {
+/**
+ * Each chunk has one checksum of its source and its code. V8 runs corrupted code without noticing,
+ * and compares only the length of the source, which may have been edited after the build.
+ */
+function readIntact(cache, name, ofText) {
   const entry = cache?.entries.get(name)
   const code = entry && cache.read(entry)
-  return code && crc32(code) === entry.note ? code : undefined
+  return code && crc32(code, ofText) === entry.note ? code : undefined
 }
 
 /** Keeps the cached chunks that only other commands load. */
 function updatedCache(cache, scripts, compiled) {
-  const names = new Set([...scripts.keys(), ...(cache?.entries.keys() ?? [])])
-  const chunks = [...names].flatMap((name) => {
-    const code = scripts.get(name)?.createCachedData() ?? readIntact(cache, name)
-    return code === undefined ? [] : [[name, code, crc32(code)]]
+  const loaded = [...scripts].map(([name, { script, ofText }]) => {
+    const code = script.createCachedData()
+    return [name, code, crc32(code, ofText)]
   })
-  return joinChunks(chunks, Math.max(compiled, cache?.note ?? 0))
+  const others = [...(cache?.entries ?? [])]
+    .filter(([name]) => !scripts.has(name))
+    .map(([name, entry]) => [name, cache.read(entry), entry.note])
+  return joinChunks([...loaded, ...others], Math.max(compiled, cache?.note ?? 0))
 }
 
 /** Replaces the file atomically, because another process or thread may be reading or writing it. */
@@ -180,4 +204,4 @@ function evictOldest(directory) {
   for (const { file } of byAge.slice(MAX_FILES)) rmSync(file, { force: true })
 }
 
-module.exports = { cacheDirectory, loadWithCodeCache }
+module.exports = { cacheDirectory, loadWithCodeCache, prebuiltDirectory }

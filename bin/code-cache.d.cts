@@ -13,5 +13,10 @@ export interface LoadOptions {
   readonly closesFiles?: boolean
 }
 
-export function loadWithCodeCache(file: string, directory: string, options?: LoadOptions): Loaded
+export function loadWithCodeCache(
+  file: string,
+  directory: string | undefined,
+  options?: LoadOptions,
+): Loaded
+export function prebuiltDirectory(file: string): string
 export function cacheDirectory(options?: { readonly isInTest?: boolean }): string | undefined

@@ -40,12 +40,12 @@ function copy(name, filter) {
 
 for (const name of ['package.json', 'LICENSE', 'bin', 'config']) await copy(name)
 // The command line needs neither the library entries nor their type declarations. The examples
-// cannot run without them.
+// cannot run without them. The code cache fits only one version of Node.
 const dist = path.join(root, 'dist')
-const isLibrary = (file) =>
+const isLeftOut = (file) =>
   path.dirname(file) === dist &&
-  /^(types|cjs|examples|fixture\.cjs|.*\.js)$/.test(path.basename(file))
-await copy('dist', (file) => !isLibrary(file))
+  /^(types|cjs|examples|code-cache|fixture\.cjs|.*\.js)$/.test(path.basename(file))
+await copy('dist', (file) => !isLeftOut(file))
 
 // Optional dependencies are left out, because they differ by platform.
 const packages = new Set(Object.keys(read(path.join(root, 'package.json')).dependencies))

@@ -7,9 +7,14 @@ import type { Cluster } from '../../test/e2e/apache-kafka/cluster.ts'
 import { startProgram } from '../../test/support/program.ts'
 import { stablePort } from '../../test/support/port.ts'
 import type { PeerName, Place } from '../workload.ts'
+import { asPacked } from './packed.ts'
 import { SETTINGS, START_MS, STOP_MS } from './settings.ts'
 
-const DEVELOPMENT_PEERS: readonly PeerName[] = ['samsa-development', 'samsa-memory']
+const DEVELOPMENT_PEERS: readonly PeerName[] = [
+  'samsa-development',
+  'samsa-memory',
+  'samsa-prebuilt',
+]
 
 export async function samsaPlace(
   peer: PeerName,
@@ -29,7 +34,7 @@ export async function samsaPlace(
     ...config,
   }
   const where = peer === 'samsa-memory' ? ['--memory'] : ['--data-dir', dataDir]
-  const args = [path.join(checkoutOf(peer), 'bin/samsa'), 'start', '--port', String(port), ...where]
+  const args = [path.join(packageOf(peer), 'bin/samsa'), 'start', '--port', String(port), ...where]
   // Listen on loopback, as Apache Kafka does here and Samsa does by default. Later settings win.
   if (!isDevelopment) args.push('--set', `listeners=PLAINTEXT://127.0.0.1:${port}`)
   for (const [key, value] of Object.entries(settings)) args.push('--set', `${key}=${value}`)
@@ -61,6 +66,11 @@ export async function samsaPlace(
     },
     remove: () => rmSync(home, { recursive: true, force: true }),
   }
+}
+
+/** Only `samsa-prebuilt` has the code cache of the build. */
+export function packageOf(peer: PeerName): string {
+  return peer === 'samsa-prebuilt' ? checkoutOf(peer) : asPacked(checkoutOf(peer))
 }
 
 export function checkoutOf(peer: PeerName): string {

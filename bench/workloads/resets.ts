@@ -4,7 +4,7 @@ import path from 'node:path'
 import { programOutput } from '../../test/support/program.ts'
 import { localEnvironment } from '../../test/support/subprocess.ts'
 import { firstAndRepeated } from '../method/startup.ts'
-import { checkoutOf } from '../servers/samsa.ts'
+import { checkoutOf, packageOf } from '../servers/samsa.ts'
 import type { Row, Variables, Workload } from '../workload.ts'
 import { unknownSteal } from './shapes.ts'
 
@@ -28,7 +28,7 @@ another client than kafkajs, a reset usually waits at least 250 ms for it to fin
     const printed = await programOutput(process.execPath, ['bench/load/fixture.mjs', root])
     const inProcess = JSON.parse(printed) as Record<string, number>
     const { first, repeated } = await firstAndRepeated(peer, async (variables) =>
-      timeRun(root, variables),
+      timeRun(packageOf(peer), variables),
     )
     const figures = { ...inProcess, firstCommand: first, command: repeated }
     return { figures, steal: unknownSteal }

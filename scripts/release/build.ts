@@ -5,6 +5,9 @@ import { spawnSync } from 'cross-spawn'
 import { ReleaseFailure } from './failure.ts'
 import type { NodeBinary } from './node-binary.ts'
 
+/** The place of the prebuilt code cache in the runtime. */
+export const CODE_CACHE = 'dist/code-cache'
+
 export interface Build {
   /** The root of the checkout. */
   readonly root: string
@@ -15,6 +18,8 @@ export interface Build {
   readonly version: string
   /** Undefined if only the portable files are built. */
   readonly node: NodeBinary | undefined
+  /** The directory with the code cache for `node`, if there is one. */
+  readonly codeCache?: string | undefined
   /** The environment of the programs that the steps run. */
   readonly environment: NodeJS.ProcessEnv
 }
@@ -32,6 +37,19 @@ export function runTool(build: Build, program: string, ...words: string[]): void
       ? `Cannot run ${program}: ${error.message}. A release needs Python 3, a JDK and Maven. With --skip-jars, Python is enough.`
       : `${[program, ...words].join(' ')} failed with exit code ${status}.`,
   )
+}
+
+/**
+ * Returns a directory with the code cache for the packaged Node, or undefined if this machine cannot
+ * run that Node. The portable packages are built from another copy of the runtime.
+ */
+export function prebuildCodeCache(build: Build): string | undefined {
+  const { node, work } = build
+  if (node?.target !== `${process.platform}-${process.arch}`) return undefined
+  const runtime = path.join(work, 'cached-runtime')
+  runTool(build, process.execPath, 'scripts/stage-runtime.mjs', runtime)
+  runTool(build, node.path, path.join(runtime, 'bin', 'prebuild-cache.cjs'))
+  return path.join(runtime, CODE_CACHE)
 }
 
 /** Copies the Node binary and its licence into a directory. */

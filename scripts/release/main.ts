@@ -5,7 +5,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import manifest from '../../package.json' with { type: 'json' }
-import { type Build, runTool } from './build.ts'
+import { type Build, prebuildCodeCache, runTool } from './build.ts'
 import { writeChecksums } from './checksums.ts'
 import { ReleaseFailure } from './failure.ts'
 import { buildJars } from './jars.ts'
@@ -75,9 +75,10 @@ function buildAll(build: Build, skipsJars: boolean): string[] {
   runTool(build, 'npm', 'pack', '--silent', '--ignore-scripts', '--pack-destination', out)
   runTool(build, process.execPath, 'scripts/stage-runtime.mjs', path.join(work, 'runtime'))
   console.error(`[2/3] Building the Python package${withNode}`)
-  const wheels = buildWheels(build)
+  const withCache = { ...build, codeCache: prebuildCodeCache(build) }
+  const wheels = buildWheels(withCache)
   console.error(`[3/3] ${skipsJars ? 'Skipping the jars' : `Building the Java package${withNode}`}`)
-  const jars = skipsJars ? [] : buildJars(build)
+  const jars = skipsJars ? [] : buildJars(withCache)
   return [path.join(out, `samsa-${build.version}.tgz`), ...wheels, ...jars, writeChecksums(build)]
 }
 

@@ -1,7 +1,7 @@
 // Builds the portable wheel, and from it the platform wheel, which also carries Node.
-import { readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { type Build, copyNode, runTool } from './build.ts'
+import { type Build, CODE_CACHE, copyNode, runTool } from './build.ts'
 
 const WHEEL_TOOL = 'wheel==0.48.0'
 
@@ -22,6 +22,10 @@ export function buildWheels(build: Build): string[] {
   runTool(build, python, '-m', 'wheel', 'unpack', '--dest', work, portable)
   const unpacked = path.join(work, name)
   copyNode(node, path.join(unpacked, 'samsa_kafka', '_node'))
+  if (build.codeCache !== undefined) {
+    const target = path.join(unpacked, 'samsa_kafka', '_runtime', CODE_CACHE)
+    cpSync(build.codeCache, target, { recursive: true })
+  }
   // `wheel pack` takes the file name from this tag, and rewrites the list of checksums.
   const tag = `py3-none-${node.wheelTag}`
   const metadata = path.join(unpacked, `${name}.dist-info`, 'WHEEL')

@@ -1,12 +1,18 @@
 // Tests the V8 code cache of bin/samsa, which must be used when it is valid and must never prevent
 // a start.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
-import { chownSync, utimesSync, writeFileSync } from 'node:fs'
+import { chownSync, existsSync, renameSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import vm from 'node:vm'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { cacheDirectory, loadWithCodeCache, type Loaded } from '../../bin/code-cache.cjs'
+import {
+  cacheDirectory,
+  loadWithCodeCache,
+  prebuiltDirectory,
+  type Loaded,
+} from '../../bin/code-cache.cjs'
 import { skipWithout } from '../support/platform.ts'
 import { programOf } from '../../scripts/common-js.mjs'
 
@@ -15,13 +21,17 @@ let file: string
 let cache: string
 
 beforeEach(() => {
+  vi.stubEnv('NODE_DISABLE_COMPILE_CACHE', undefined)
   home = mkdtempSync(path.join(tmpdir(), 'samsa-code-'))
   file = path.join(home, 'program.cjs')
   cache = path.join(home, 'cache', 'code')
   write(42)
 })
 
-afterEach(() => rmSync(home, { recursive: true, force: true }))
+afterEach(() => {
+  vi.unstubAllEnvs()
+  rmSync(home, { recursive: true, force: true })
+})
 
 function write(answer: number): void {
   const main = `module.exports = { answer: ${answer}, name: require('node:path').basename(__samsaFileUrl), require }`
@@ -64,12 +74,62 @@ test('runs and caches chunks after it has closed its files', () => {
   expect(readFileSync(path.join(cache, readdirSync(cache)[0]!), 'latin1')).toContain('["a",')
 })
 
-test('does not use the cache of an identical copy, whose path a stack trace would show', () => {
+/** Prebuilds the cache of chunks `main` and `a`, and moves the package as an installation does. */
+function prebuildAndMove(): void {
+  const built = load(prebuiltDirectory(file))
+  built.exports['require']('a')
+  built.keep()
+  const moved = mkdtempSync(path.join(home, 'moved-'))
+  for (const name of ['program.cjs', 'code-cache']) {
+    renameSync(path.join(home, name), path.join(moved, name))
+  }
+  file = path.join(moved, 'program.cjs')
   utimesSync(file, 1, 1)
-  load().keep()
-  file = path.join(mkdtempSync(path.join(home, 'copy-')), 'program.cjs')
-  write(42)
+}
+
+test('a first load uses the prebuilt cache, even without a home, and writes no copy', () => {
+  prebuildAndMove()
+  expect(loadWithCodeCache(file, undefined).isFromCache).toBe(true)
+  const first = load()
+  first.keep()
+  expect(first.isFromCache).toBe(true)
+  expect(existsSync(cache)).toBe(false)
+})
+
+test('cached code has the present path in its URL and its stack traces', () => {
+  writeFileSync(
+    file,
+    programOf({
+      main: 'module.exports = { require, url: __samsaFileUrl, stack: (() => new Error().stack)() }',
+      a: '',
+    }),
+  )
+  prebuildAndMove()
+  expect(load()).toMatchObject({
+    isFromCache: true,
+    exports: { url: pathToFileURL(file).href, stack: expect.stringContaining(`${file}:2:`) },
+  })
+})
+
+test("extends a prebuilt cache in the user's directory", () => {
+  prebuildAndMove()
+  load(cache, () => 2000).keep()
+  rmSync(prebuiltDirectory(file), { recursive: true })
+  expect(load().isFromCache).toBe(true)
+  expect(readFileSync(path.join(cache, readdirSync(cache)[0]!), 'latin1')).toContain('["a",')
+})
+
+test.for(['prebuilt', 'saved'])('runs an edit after the build instead of %s code', (kind) => {
+  if (kind === 'prebuilt') prebuildAndMove()
+  else load().keep()
+  writeFileSync(file, readFileSync(file, 'latin1').replace('answer: 42', 'answer: 43'))
   utimesSync(file, 1, 1)
+  expect(load()).toMatchObject({ exports: { answer: 43 }, isFromCache: false })
+})
+
+test('NODE_DISABLE_COMPILE_CACHE also disables a prebuilt cache', () => {
+  prebuildAndMove()
+  vi.stubEnv('NODE_DISABLE_COMPILE_CACHE', '1')
   expect(load().isFromCache).toBe(false)
 })
 
@@ -121,7 +181,7 @@ test('compiles on every load if the cache directory is not writable', () => {
 
 test('keeps only the 16 newest cache files', () => {
   for (let i = 0; i < 20; i++) {
-    utimesSync(file, 1000 + i, 1000 + i)
+    write(i)
     load().keep()
   }
   expect(readdirSync(cache)).toHaveLength(16)
@@ -168,9 +228,7 @@ test("neither runs another user's cache nor writes to another user's home", (con
   expect(readdirSync(otherHome)).toEqual([])
 })
 
-test('ignores a relative XDG_CACHE_HOME, and in a test also a temporary home', (context) => {
-  context.onTestFinished(() => void vi.unstubAllEnvs())
-  vi.stubEnv('NODE_DISABLE_COMPILE_CACHE', undefined)
+test('ignores a relative XDG_CACHE_HOME, and in a test also a temporary home', () => {
   vi.stubEnv('HOME', home).stubEnv('USERPROFILE', home).stubEnv('XDG_CACHE_HOME', '~/.cache')
   expect(cacheDirectory()).toBe(path.join(home, '.cache', 'samsa', 'code'))
   expect(cacheDirectory({ isInTest: true })).toBeUndefined()

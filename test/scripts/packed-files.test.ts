@@ -17,7 +17,8 @@ test('the tarball has no file that Git ignores', () => {
     .map((line) => line.replace('*', 'x').replace(/\/$/, '/x'))
     .map((file) => (/^(bench|examples)\//.test(file) ? file : `examples/demo/${file}`))
   const kept = ['dist/cli.cjs', 'examples/demo/run.sh', 'bench/results/x.json']
-  for (const file of [...ignored, 'dist/probes/__pycache__/x', 'bin/samsa-data/x', ...kept]) {
+  const generated = ['dist/code-cache/x', 'dist/probes/__pycache__/x', 'bin/samsa-data/x']
+  for (const file of [...ignored, ...generated, ...kept]) {
     const target = path.join(folder, file.replaceAll('*', 'x'))
     mkdirSync(path.dirname(target), { recursive: true })
     writeFileSync(target, '')

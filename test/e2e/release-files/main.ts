@@ -2,7 +2,7 @@
 // it. The platform files run without Node.js on the PATH. Needs Linux, Python, a JDK and Maven.
 // Usage: npx tsx test/e2e/release-files/main.ts [DIR]. Without DIR, the files are built first.
 import assert from 'node:assert/strict'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync } from 'node:fs'
+import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, readdirSync } from 'node:fs'
 import { rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { machine, tmpdir } from 'node:os'
 import path from 'node:path'
@@ -66,6 +66,7 @@ function checkWheels(): void {
   assert(platform !== undefined, `${release} has no wheel for ${target}`)
   install(platform)
   test(WITHOUT_NODE)
+  checkCodeCache(path.join(project, 'venv'))
   console.log(`ok ${platform}, without Node.js`)
 }
 
@@ -88,8 +89,21 @@ function checkJars(): void {
       maven('test', `-Dtest=${test}`),
       /Tests run: 1, Failures: 0, Errors: 0, Skipped: 0/,
     )
+    if (classifier !== '') checkCodeCache(path.join(home, 'cache'))
     console.log(`ok ${path.basename(jar)}${classifier === '' ? '' : ', without Node.js'}`)
   }
+}
+
+/** Checks that the one runtime below `folder` that has a code cache starts with it. */
+function checkCodeCache(folder: string): void {
+  const [codeCache, ...others] = globSync('**/dist/code-cache', { cwd: folder })
+  assert(codeCache !== undefined && others.length === 0, `expected one code cache in ${folder}`)
+  const [node] = globSync(['**/_node/node', '**/node-*/node'], { cwd: folder })
+  const saved = path.join(home, 'cache', 'samsa', 'code')
+  rmSync(saved, { recursive: true, force: true })
+  const samsa = path.join(folder, codeCache, '../../bin/samsa')
+  run(WITHOUT_NODE, 'sh', '-c', '"$0" "$1" embed </dev/null', path.join(folder, node!), samsa)
+  assert(!existsSync(saved), 'the first start compiled its code again')
 }
 
 function run(searchPath: string, ...command: string[]): string {

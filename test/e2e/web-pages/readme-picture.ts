@@ -7,6 +7,7 @@ import { execSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { asPacked } from '../../../bench/servers/packed.ts'
 import { startProgram } from '../../support/program.ts'
 import { startBrowser, Visitor } from './visitor.ts'
 
@@ -34,9 +35,9 @@ const STYLE = `
 const cwd = mkdtempSync(path.join(tmpdir(), 'samsa-picture-'))
 const env = {
   ...process.env,
-  // A new user has no code cache.
+  // A new user of the npm package has no code cache.
   XDG_CACHE_HOME: path.join(cwd, 'cache'),
-  PATH: `${path.resolve('bin')}${path.delimiter}${process.env['PATH']}`,
+  PATH: `${path.join(asPacked(path.resolve()), 'bin')}${path.delimiter}${process.env['PATH']}`,
 }
 const logFile = path.join(cwd, 'broker.log')
 writeFileSync(path.join(cwd, 'orders.txt'), ORDERS)
