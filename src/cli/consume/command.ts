@@ -20,6 +20,7 @@ import { FILTER_OPTIONS, parseFilter } from './filter.ts'
 import { noteOpenTransactions } from './open-transactions.ts'
 import { followTopics, readInGroup } from './poll.ts'
 import { Printer } from './printer.ts'
+import { type KnownRange, knownRanges } from './ranges.ts'
 import {
   METADATA_MAX_AGE_MS,
   type ConsumeRun,
@@ -251,8 +252,10 @@ async function readTopics(
   }
   const isSingle = topics.length === 1 && selection.matches === undefined
   if (follow && !(isSingle && isStartingPoint(start))) return followTopics(reading, topics)
+  const ranges = await knownRanges(reading, topics)
   for (const topic of topics) {
-    if (printer.left > 0 && !signal.aborted) await readTopic(reading, topic)
+    const range = ranges.get(topic.topic)
+    if (printer.left > 0 && !signal.aborted) await readTopic(reading, topic, range)
   }
 }
 
@@ -260,12 +263,16 @@ async function readTopics(
  * Prints the records of one topic. With both --follow and --wait, it waits for a deleted topic to
  * be recreated and then reads it from the beginning.
  */
-async function readTopic(reading: ConsumeRun, first: SelectedTopic): Promise<void> {
+async function readTopic(
+  reading: ConsumeRun,
+  first: SelectedTopic,
+  range?: KnownRange,
+): Promise<void> {
   const { client, wait, follow, signal } = reading
   const backoff = new Backoff(client.clock, { maxMs: 200, signal })
   for (let selected: SelectedTopic | undefined = first; selected && !signal.aborted;) {
     try {
-      return await printRecords(reading, selected)
+      return await printRecords(reading, selected, range)
     } catch (error) {
       const failure = unknownTopic(
         client,
@@ -282,7 +289,11 @@ async function readTopic(reading: ConsumeRun, first: SelectedTopic): Promise<voi
   }
 }
 
-async function printRecords(reading: ConsumeRun, selected: SelectedTopic): Promise<void> {
+async function printRecords(
+  reading: ConsumeRun,
+  selected: SelectedTopic,
+  range?: KnownRange,
+): Promise<void> {
   const { context, client, printer, selection, follow, committed, signal } = reading
   const { topic, partitions, start } = selected
   const from = isStartingPoint(start)
@@ -293,6 +304,7 @@ async function printRecords(reading: ConsumeRun, selected: SelectedTopic): Promi
     asViews: true,
     byTime: true,
     from,
+    ...range,
     follow,
     ...(follow && { onRetriableError: (error) => reportOutage(context, topic, error) }),
     signal,

@@ -9,6 +9,7 @@ import {
   type ResetTarget,
   targetOffsets,
 } from '../../client/index.ts'
+import type { GroupFinder } from '../../client/admin/groups.ts'
 import { groupPositions } from '../../client/admin/positions.ts'
 import { mapInBatches } from '../../client/admin/topic-batches.ts'
 import { byTopic } from '../../client/topic-partition.ts'
@@ -107,9 +108,15 @@ export async function planReset(
   context: CommandContext,
   client: Client,
   group: string,
-  { target, topics, dryRun, isAlone }: ResetRequest & { readonly isAlone: boolean },
+  {
+    target,
+    topics,
+    dryRun,
+    isAlone,
+    finder,
+  }: ResetRequest & { readonly isAlone: boolean; readonly finder: GroupFinder },
 ): Promise<{ readonly report: ResetReport; readonly apply: () => Promise<void> }> {
-  const find = () => reportGroup(client, group)
+  const find = () => reportGroup(client, group, finder)
   const report = await (dryRun || isAlone ? find() : describeForReset(client, group, find))
   const hasMembers = report !== undefined && report.members.length > 0
   const inUse = new StartFailure(

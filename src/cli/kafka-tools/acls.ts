@@ -17,6 +17,9 @@ import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from '
 import { principalsOf, principalText } from './principals.ts'
 import { onlyAction, rejectCombination, withToolClient } from './tool-client.ts'
 
+/** The controller accepts at most 10,000. */
+const ACLS_PER_REQUEST = 1000
+
 const ENTRY_OPTIONS =
   'operation allow-principal deny-principal allow-host deny-host producer consumer idempotent'
 
@@ -141,18 +144,21 @@ async function add(client: Client, options: ToolOptions, { out }: CommandContext
       'You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.',
     )
   }
-  for (const { resource, entries } of wanted) {
-    const known = await describedAcls(client, resource)
+  const known = await describedAcls(client, wanted.length === 1 ? wanted[0]!.resource : undefined)
+  const creations = wanted.flatMap(({ resource, entries }) => {
     const missing = entries.filter((entry) => {
       const text = describedEntry(numbersOf(entry))
       const isKnown = known.get(resourceText(resource))?.has(text) === true
       if (isKnown) out(`Acl (pattern=${resourceText(resource)}, entry=${text}) already exists.\n`)
       return !isKnown
     })
-    if (missing.length === 0) continue
+    if (missing.length === 0) return []
     out(`Adding ACLs for resource \`${resourceText(resource)}\`: \n ${formatEntries(missing)}\n\n`)
-    const creations = missing.map((entry) => ({ ...resourceCodes(resource), ...numbersOf(entry) }))
-    for (const result of await createAcls(client, creations)) checked(result)
+    return missing.map((entry) => ({ ...resourceCodes(resource), ...numbersOf(entry) }))
+  })
+  for (let at = 0; at < creations.length; at += ACLS_PER_REQUEST) {
+    const results = await createAcls(client, creations.slice(at, at + ACLS_PER_REQUEST))
+    for (const result of results) checked(result)
   }
 }
 

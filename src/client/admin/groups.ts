@@ -28,19 +28,33 @@ export async function listGroups(
   return [...new Map(listedGroups.map((group) => [group.groupId, group])).values()]
 }
 
+export type GroupFinder = (groupId: string) => Promise<ListedGroup | undefined>
+
 /** Returns the group as listed by its coordinator, or undefined if the group does not exist. */
-export async function findGroup(client: Client, groupId: string): Promise<ListedGroup | undefined> {
-  const { node, response } = await sendToGroupCoordinator(client, groupId, {
-    send: async (to) => {
-      const draft = { statesFilter: [], typesFilter: [] }
-      return { node: to, response: await client.send(ListGroups, draft, { to }) }
-    },
-    errorOf: (result) => result.response.errorCode,
-  })
-  if (response.errorCode !== errors.NONE)
-    throw new KafkaError(response.errorCode, 'Failed to list groups')
-  const found = response.groups.find((group) => group.groupId === groupId)
-  return found === undefined ? undefined : { ...found, node }
+export function findGroup(client: Client, groupId: string): Promise<ListedGroup | undefined> {
+  return groupFinder(client)(groupId)
+}
+
+/** Like `findGroup`, but for many groups, because it asks each coordinator for its list once. */
+export function groupFinder(client: Client): GroupFinder {
+  const lists = new Map<number, ReadonlyMap<string, ListedGroup>>()
+  const listOf = async (node: number, groupId: string) => {
+    const known = lists.get(node)?.get(groupId)
+    if (known !== undefined) return { errorCode: errors.NONE, group: known }
+    const draft = { statesFilter: [], typesFilter: [] }
+    const { errorCode, groups } = await client.send(ListGroups, draft, { to: node })
+    const list = new Map(groups.map((group) => [group.groupId, { ...group, node }]))
+    lists.set(node, list)
+    return { errorCode, group: list.get(groupId) }
+  }
+  return async (groupId) => {
+    const { errorCode, group } = await sendToGroupCoordinator(client, groupId, {
+      send: (to) => listOf(to, groupId),
+      errorOf: (result) => result.errorCode,
+    })
+    if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'Failed to list groups')
+    return group
+  }
 }
 
 export async function deleteGroup(client: Client, groupId: string): Promise<AdminResult> {

@@ -31,6 +31,8 @@ export interface ConsumeOptions {
    * offsets, and otherwise resumes at the oldest record.
    */
   readonly reset?: () => StartingPoint | undefined
+  /** Without `follow`, the end offsets of the partitions in `from`, if they are already known. */
+  readonly until?: Map<number, number>
   /** The partitions to read. Default: all. */
   readonly partitions?: readonly number[]
   /**
@@ -119,7 +121,7 @@ export async function* consume(
   for (const partitions of [led, offline]) {
     if (partitions.length === 0 || options.signal?.aborted === true) continue
     const starts = await startingOffsets(client, topic, partitions, options)
-    const ends = await listOffsets(client, topic, partitions, end)
+    const ends = options.until ?? (await listOffsets(client, topic, partitions, end))
     if (options.byTime !== true || starts.size === 1) {
       yield* new TopicReader(client, topic, options).read(found, starts, ends)
       continue
