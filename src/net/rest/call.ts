@@ -1,10 +1,11 @@
-// Sends one HTTP request on its own connection, using the `Network` interface.
+// Sends one HTTP request using the `Network` interface.
 import { type OutgoingHttpHeaders, request } from 'node:http'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Address, CancelConnect, Network } from '../network.ts'
 import type { ClientTls } from '../tls-network.ts'
 import type { RestResponse } from './exchange.ts'
+import type { IdleConnections } from './idle-connections.ts'
 import { SocketStream } from './socket-stream.ts'
 
 export interface RestCall {
@@ -18,6 +19,8 @@ export interface RestCall {
   readonly timeoutMs: number
   /** Closes the connection and rejects the call. */
   readonly signal?: AbortSignal | undefined
+  /** Without this, the request has a connection of its own. */
+  readonly idle?: IdleConnections | undefined
 }
 
 export type CallResponse = Required<RestResponse> & { readonly location?: string | undefined }
@@ -31,7 +34,10 @@ export function callRest(
   { network, clock }: { readonly network: Network; readonly clock: Clock },
   call: RestCall,
 ): Promise<CallResponse> {
-  const stream = new SocketStream()
+  const reused = call.idle?.take()
+  const stream = reused ?? new SocketStream()
+  let isFree = false
+  stream.removeAllListeners('error').once('free', () => (isFree = true))
   const alarm = clock.at(clock.monotonic() + call.timeoutMs, () => {
     stream.destroy(new Error(`no response within ${call.timeoutMs} ms`))
   })
@@ -41,6 +47,7 @@ export function callRest(
     stream.on('error', reject)
     if (call.signal?.aborted) return abort()
     call.signal?.addEventListener('abort', abort)
+    if (reused) return void exchange(stream, call).then(resolve, reject)
     const connected: Parameters<Network['connect']>[2] = (result) => {
       if (isError(result)) return reject(result)
       stream.connected(result)
@@ -50,6 +57,7 @@ export function callRest(
   }).finally(() => {
     alarm.cancel()
     call.signal?.removeEventListener('abort', abort)
+    if (isFree && call.idle) return call.idle.add(stream)
     if (cancelConnect) cancelConnect()
     stream.destroy()
   })
@@ -60,21 +68,26 @@ function exchange(stream: SocketStream, call: RestCall): Promise<CallResponse> {
   return new Promise((resolve, reject) => {
     const options = { ...to, defaultPort: -1, method, path, createConnection: () => stream }
     const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) }
-    const sent = request({ ...options, headers: { ...length, ...headers } }, (response) => {
-      const chunks: Buffer[] = []
-      response.on('data', (chunk: Buffer) => {
-        chunks.push(chunk)
-        if (stream.bytesRead > MAX_RESPONSE_BYTES) reject(new Error('the response exceeds 64 MB'))
-      })
-      response.once('error', reject).once('end', () => {
-        resolve({
-          status: response.statusCode!,
-          type: response.headers['content-type'] ?? 'application/json',
-          location: response.headers.location,
-          body: Buffer.concat(chunks).toString(),
+    const keeping = call.idle && { connection: 'keep-alive' }
+    const maxBytesRead = stream.bytesRead + MAX_RESPONSE_BYTES
+    const sent = request(
+      { ...options, headers: { ...length, ...keeping, ...headers } },
+      (response) => {
+        const chunks: Buffer[] = []
+        response.on('data', (chunk: Buffer) => {
+          chunks.push(chunk)
+          if (stream.bytesRead > maxBytesRead) reject(new Error('the response exceeds 64 MB'))
         })
-      })
-    })
+        response.once('error', reject).once('end', () => {
+          resolve({
+            status: response.statusCode!,
+            type: response.headers['content-type'] ?? 'application/json',
+            location: response.headers.location,
+            body: Buffer.concat(chunks).toString(),
+          })
+        })
+      },
+    )
     sent.on('error', reject).end(body)
   })
 }

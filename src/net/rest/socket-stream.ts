@@ -13,7 +13,10 @@ export class SocketStream extends Duplex {
       this.#socket?.pause()
     },
     drained: () => undefined,
-    ended: () => void this.push(null),
+    ended: () => {
+      this.#hasEnded = true
+      this.push(null)
+    },
     closed: () => {
       this.#socket = undefined
       // A response may have arrived just before the connection closed, and must still be readable.
@@ -29,6 +32,7 @@ export class SocketStream extends Duplex {
   readonly #isServed: boolean
   #socket: Socket | undefined
   #isPaused = false
+  #hasEnded = false
 
   /**
    * `accepted` is a socket from a listener. Without it, the caller must call `connected` before
@@ -38,6 +42,13 @@ export class SocketStream extends Duplex {
     super()
     this.#socket = accepted
     this.#isServed = accepted !== undefined
+  }
+
+  /** Whether both sides can still send, and nothing is unread. */
+  get isOpen(): boolean {
+    return (
+      this.#socket !== undefined && this.writable && !this.#hasEnded && this.readableLength === 0
+    )
   }
 
   connected(socket: Socket): void {

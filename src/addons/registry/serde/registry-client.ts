@@ -3,10 +3,12 @@
 // schemas, so a schema for writing is always fetched, and replaces what is cached under its ID.
 import { createHash } from 'node:crypto'
 import type { Clock } from '../../../../base/clock.ts'
+import { getOrCreate } from '../../../../base/maps.ts'
 import { startOf } from '../../../../base/printable.ts'
 import type { Network } from '../../../net/network.ts'
 import type { ClientTls } from '../../../net/tls-network.ts'
 import { callRest, type RestCall } from '../../../net/rest/call.ts'
+import { IdleConnections } from '../../../net/rest/idle-connections.ts'
 import type { ResolvedReference, Schema, SchemaType } from '../formats/format.ts'
 import {
   InvalidSchema,
@@ -152,6 +154,7 @@ export class RegistryClient {
   readonly #options: RegistryOptions
   /** The registry URLs. The most recently successful URL comes first. */
   readonly #urls: URL[]
+  readonly #idle = new Map<URL, IdleConnections>()
   /** The schema cache, with the least recently used entry first. */
   readonly #cache = new Map<SchemaKey, Entry>()
   #cachedLength = 0
@@ -597,6 +600,7 @@ export class RegistryClient {
       },
       body: body && JSON.stringify(body),
       timeoutMs,
+      idle: getOrCreate(this.#idle, url, () => new IdleConnections(this.#options.clock)),
     }).catch((error: Error) => {
       const why = describeConnectionError(error)
       throw new RegistryError(`Cannot reach the schema registry at ${url.origin}: ${why}`, 0)
