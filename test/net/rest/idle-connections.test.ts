@@ -11,7 +11,7 @@ async function served(headers = {}) {
   const server = createServer(({ url }, response) => response.writeHead(200, headers).end(url))
   server.on('connection', (socket) => sockets.push(socket)).listen(0, '127.0.0.1')
   await once(server, 'listening')
-  onTestFinished(() => void server.close().closeAllConnections())
+  onTestFinished(() => server.close().closeAllConnections())
   const clock = new VirtualClock()
   const idle = new IdleConnections(clock)
   const call = { to: { host: '127.0.0.1', port: server.address().port }, method: 'GET', idle }
