@@ -15,15 +15,15 @@ function joinChunks(chunks, note) {
 
 /**
  * The file stays open, so that a new build cannot change the code of a running process. With
- * `isReadAtOnce`, it is kept in memory instead.
+ * `isReadAtOnce`, it is kept in memory instead. `read` can be given the source of its buffer.
  */
 function openChunks(file, isReadAtOnce = false) {
   const content = isReadAtOnce ? readFileSync(file) : undefined
   const descriptor = content ?? openSync(file, 'r')
   const close = () => content ?? closeSync(descriptor)
-  const read = ({ position, length }) => {
+  const read = ({ position, length }, allocate = Buffer.allocUnsafe) => {
     if (content !== undefined) return content.subarray(position, position + length)
-    const bytes = Buffer.allocUnsafe(length)
+    const bytes = allocate(length)
     let end = 0
     for (let got = 1; got > 0 && end < length; end += got) {
       got = readSync(descriptor, bytes, end, length - end, position + end)

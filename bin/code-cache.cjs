@@ -36,6 +36,10 @@ const MAX_FILES = 16
  * wrote it. Such a run executed more of the program, as the first start after kill -9 does.
  */
 const REWRITE_RATIO = 1.05
+/** This fits every chunk of a start. */
+const MIN_BUFFER_BYTES = 1536 * 1024
+
+let borrowed
 
 /**
  * Runs the first named chunk of `file`, and returns its exports and a `keep` function. `keep` saves the
@@ -61,11 +65,12 @@ function loadWithCodeCache(file, directory, options = {}) {
   function run(name) {
     const entry = source.entries.get(name)
     if (entry === undefined) return requireOutside(name)
-    const text = source.read(entry)
-    const ofText = attempt(() => crc32(text))
+    const bytes = source.read(entry, borrowBuffer)
+    const text = bytes.toString('latin1')
+    const ofText = attempt(() => crc32(bytes))
     const cachedData = attempt(() => readIntact(cache, name, ofText))
     const settings = { filename: file, lineOffset: entry.note, cachedData }
-    const script = new vm.Script(text.toString('latin1'), settings)
+    const script = new vm.Script(text, settings)
     // Deno reports `cachedDataRejected: false` even if it was given no cached data.
     if (cachedData === undefined || script.cachedDataRejected !== false) isFromCache = false
     scripts.set(name, { script, ofText })
@@ -164,8 +169,18 @@ function cacheName(file, { note }) {
  */
 function readIntact(cache, name, ofText) {
   const entry = cache?.entries.get(name)
-  const code = entry && cache.read(entry)
+  const code = entry && cache.read(entry, borrowBuffer)
   return code && crc32(code, ofText) === entry.note ? code : undefined
+}
+
+/** Returns a buffer that is valid until the next call. New memory would cost page faults. */
+function borrowBuffer(length) {
+  let buffer = borrowed?.deref()
+  if (!(buffer?.length >= length)) {
+    buffer = Buffer.allocUnsafeSlow(Math.max(length, MIN_BUFFER_BYTES))
+    borrowed = new WeakRef(buffer)
+  }
+  return buffer
 }
 
 /** Keeps the cached chunks that only other commands load. */

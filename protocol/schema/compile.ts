@@ -24,28 +24,29 @@ export function compileWriter(message: Message, version: number): WriteValue {
 /** Returns the generated source of the reader. Exported for debugging and tests. */
 export function readerText(message: Message, version: number): string {
   const out = new Source()
-  out.line(`return function read${message.name}${version}(r) {`)
+  out.line(`return (function read${message.name}${version}(r) {`)
   out.line('const b = r.buffer, end = r.end')
   out.line('let p = r.position')
   const value = out.local('v')
   message.kind.readText(out, value, bodyContext(message, version))
   out.line('r.position = p')
   out.line(`return ${value}`)
-  out.line('}')
+  out.line('})')
   return out.text()
 }
 
 /** Returns the generated source of the writer. */
 function writerText(message: Message, version: number): string {
   const out = new Source()
-  out.line(`return function write${message.name}${version}(w, draft) {`)
+  out.line(`return (function write${message.name}${version}(w, draft) {`)
   out.line('let b = w.buffer, p = w.position')
   message.kind.writeText(out, 'draft', bodyContext(message, version))
   out.line('w.position = p')
-  out.line('}')
+  out.line('})')
   return out.text()
 }
 
+/** The function in `body` has parentheses, with which V8 parses it once instead of twice. */
 function compileFunction(body: string, name: string): unknown {
   // oxlint-disable-next-line typescript/no-implied-eval -- codecs are compiled at first use
   const factory = new Function(`'use strict'\n${body}\n//# sourceURL=samsa:${name}.js`)
