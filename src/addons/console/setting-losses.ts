@@ -5,7 +5,9 @@ import { errors } from '../../../protocol/errors.ts'
 import { type DescribedConfigs, describeConfigs } from '../../client/admin/configs.ts'
 import { logBounds } from '../../client/admin/lag.ts'
 import { type Client, type TopicMetadata, topicOffsets } from '../../client/index.ts'
+import type { ConfigValue } from '../../config/keys/key.ts'
 import { topicKeys } from '../../config/keys/topic.ts'
+import { parseLenient } from '../../config/value.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { SettingChange, SettingLoss } from './contract.ts'
 import { liveMetadata } from './leaders.ts'
@@ -129,15 +131,20 @@ async function inheritedValue(
   return defaultValue!
 }
 
+/** Reads the values as the broker does. An invalid value deletes nothing, because it is rejected. */
 function cleanupOf(configs: readonly Config[]): Cleanup {
-  const values = new Map(configs.map(({ name, value }) => [name, value]))
-  const policy = values.get('cleanup.policy') ?? ''
-  // The broker rejects a value that is not a number.
-  const limit = (key: string): number => {
-    const text = values.get(key)?.trim() ?? ''
-    return policy.includes('delete') && /^\+?\d+$/.test(text) ? Number(text) : Infinity
+  const valueOf = (key: CleanupKey): ConfigValue => {
+    const text = configs.find(({ name }) => name === key)?.value ?? ''
+    const parsed = parseLenient(topicKeys[key], text)
+    return typeof parsed === 'string' ? null : parsed.value
   }
-  const isCompacted = policy.includes('compact')
+  const policy = valueOf('cleanup.policy')
+  const policies = Array.isArray(policy) ? policy : []
+  const limit = (key: CleanupKey): number => {
+    const value = valueOf(key)
+    return policies.includes('delete') && typeof value === 'number' && value >= 0 ? value : Infinity
+  }
+  const isCompacted = policies.includes('compact')
   return { isCompacted, ms: limit('retention.ms'), bytes: limit('retention.bytes') }
 }
 

@@ -22,6 +22,13 @@ async function start(settings: Record<string, string> = {}, brokerSettings: stri
 test.each([
   ['retention.ms', '3600', /^t: Up to 3 of 3 records will be deleted/],
   ['retention.ms', `${HOUR}`, /^t: Up to 2 of 3 records will be deleted/],
+  ['retention.ms', '-0', /^t: Up to 3 of 3 records will be deleted/],
+  ['retention.ms', ' -000 ', /^t: Up to 3 of 3 records will be deleted/],
+  ['retention.ms', '+03600', /^t: Up to 3 of 3 records will be deleted/],
+  ['retention.bytes', '-0', /oldest records of 1 partition /],
+  ['retention.bytes', '-2', /^$/],
+  ['cleanup.policy', ' compact , compact', /only the newest record of each key/],
+  ['cleanup.policy', 'compacted', /^$/],
   ['retention.bytes', '10', /oldest records of 1 partition /],
   ['cleanup.policy', 'compact', /only the newest record of each key/],
   ['retention.ms', `${3 * HOUR}`, /^$/],
@@ -55,7 +62,8 @@ test('a setting of all nodes affects the topics that have records and no overrid
   await harness.create('empty', 1)
   await harness.create('own', 1, { 'retention.ms': '-1' })
   await harness.produce('own', [record('v')])
-  expect(await preview('log.retention.ms', '3600', {})).toMatch(/^t: Up to 3 of 3 [^\n]*$/)
+  for (const value of ['3600', '-0'])
+    expect(await preview('log.retention.ms', value, {})).toMatch(/^t: Up to 3 of 3 [^\n]*$/)
 })
 
 test('a very short retention also counts the records with a future timestamp', async () => {
