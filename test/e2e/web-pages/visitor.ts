@@ -9,8 +9,8 @@ const WAIT_MS = 60_000
 
 export async function startBrowser(): Promise<Browser> {
   const executablePath = process.env['CHROMIUM'] ?? '/usr/bin/chromium'
-  // Chromium cannot use its sandbox when it runs as root.
-  return chromium.launch({ executablePath, args: ['--no-sandbox'] })
+  // Chromium cannot use its sandbox when it runs as root. It emulates a missing GPU slowly.
+  return chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] })
 }
 
 export interface RunningConsole {

@@ -78,9 +78,8 @@ export function Writer({ view, act }: WriterProps) {
           type="submit"
           class="button main"
           data-act="write"
-          data-repeats
+          data-series
           disabled={topics.length === 0}
-          onClick={skipSecondClick}
         >
           {t`Write`}
         </button>
@@ -100,11 +99,6 @@ export function Writer({ view, act }: WriterProps) {
       <Writes view={view} />
     </form>
   )
-}
-
-/** A double click writes once. A longer series of clicks means that the user wants many records. */
-function skipSecondClick(event: MouseEvent): void {
-  if (event.detail === 2) event.preventDefault()
 }
 
 /**

@@ -4,6 +4,80 @@ import type { Locator, Page, Request, Route } from 'playwright-core'
 import { until } from '../../../support/until.ts'
 import { WAIT_MS } from './audit.ts'
 
+/** Applies `actsOnce` to each visible form whose submit button is enabled. */
+export async function formsActOnce(page: Page): Promise<void> {
+  const dialog = page.locator('dialog:modal')
+  const place = (await dialog.count()) > 0 ? dialog : page
+  const submit = 'form :is(button:not([type=button], [type=reset]), [type=submit]):enabled:visible'
+  for (const button of await place.locator(submit).all()) await actsOnce(button)
+}
+
+/**
+ * Checks that each impatient way to press a button presses it once. The presses are counted at the
+ * button and stopped there, so the check changes nothing, and suits any button of any page.
+ */
+export async function actsOnce(button: Locator): Promise<void> {
+  const page = button.page()
+  const name = await button.innerText()
+  const counter = await button.evaluateHandle((element) => globalThis['audit'].countClicks(element))
+  const check = async (gesture: string, least = 1) => {
+    const count = await counter.evaluate((clicks) => clicks.take())
+    assert.ok(count >= least && count <= 1, `${gesture} pressed "${name}" ${count} times`)
+  }
+  const field = button.locator('xpath=ancestor::form').locator(TEXT_FIELDS).first()
+  const isSubmit = await button.evaluate((element) => element.type === 'submit')
+  for (const [gesture, keys] of Object.entries(KEY_GESTURES)) {
+    await pressKeys(button, keys)
+    await check(gesture)
+    if (keys.key !== 'Enter' || !isSubmit || (await field.count()) === 0) continue
+    await pressKeys(field, keys)
+    // A field may use Enter for something else.
+    await check(`${gesture} in a field`, 0)
+  }
+  await button.dblclick()
+  await check('A double click')
+  await button.evaluate((element) => globalThis['audit'].doubleTap(element))
+  await check('A double tap')
+  await counter.evaluate((clicks) => clicks.stop())
+  await nextFrame(page)
+}
+
+interface Keys {
+  readonly key: 'Enter' | ' '
+  readonly isHeld: boolean
+}
+
+const TEXT_FIELDS = 'input:not([type=checkbox], [type=radio], [type=file], [type=range]):visible'
+const KEY_GESTURES: Readonly<Record<string, Keys>> = {
+  'A held Enter': { key: 'Enter', isHeld: true },
+  'A double Enter': { key: 'Enter', isHeld: false },
+  'A double Space': { key: ' ', isHeld: false },
+}
+
+/** Presses a key twice. The events carry their times, so the machine's speed does not matter. */
+async function pressKeys(target: Locator, { key, isHeld }: Keys): Promise<void> {
+  const page = target.page()
+  const session = await page.context().newCDPSession(page)
+  const text = key === 'Enter' ? '\r' : key
+  const send = (type: 'keyDown' | 'keyUp', timestamp: number, autoRepeat = false) => {
+    const event = { type, key, text, timestamp, autoRepeat }
+    return session.send('Input.dispatchKeyEvent', {
+      ...event,
+      windowsVirtualKeyCode: text.charCodeAt(0),
+    })
+  }
+  // A person arrives with Tab, which also ends the series of an earlier gesture.
+  await page.keyboard.press('Tab')
+  await target.focus()
+  const now = Date.now() / 1000
+  const first = now - (isHeld ? 1 : 0.15)
+  await send('keyDown', first)
+  if (!isHeld) await send('keyUp', first)
+  await send('keyDown', now, isHeld)
+  await send('keyUp', now)
+  await session.detach()
+}
+
 /**
  * Double-clicks a button. The second click comes after `between` has resolved, and lands on
  * whatever is then in the button's place.

@@ -214,7 +214,69 @@
 
   const links = () => visible('a[href]').map((a) => new URL(a.getAttribute('href'), location).href)
 
+  function scrollers() {
+    return visible('main *').filter((element) => {
+      const overflows = element.scrollHeight > element.clientHeight + 3
+      return overflows && /auto|scroll/.test(getComputedStyle(element).overflowY)
+    })
+  }
+
+  /** Returns whether the view has anything to scroll. */
+  function scrollHalfway() {
+    const all = scrollers()
+    for (const one of all) one.scrollTop = Math.floor((one.scrollHeight - one.clientHeight) / 2)
+    return all.length > 0
+  }
+
+  function place() {
+    return {
+      scrolled: scrollers()
+        .filter(({ scrollTop }) => scrollTop > 0)
+        .map(({ className, scrollTop }) => `${className} at ${scrollTop}`),
+      open: visible('main details[open] > summary').map(({ textContent }) => textContent),
+      fields: visible('main :is(input, select)').map(({ value, checked }) => checked || value),
+    }
+  }
+
+  /** Counts the clicks that reach a button, and keeps them from having any effect. */
+  function countClicks(button) {
+    let count = 0
+    const onClick = (event) => {
+      if (!event.defaultPrevented) count++
+      event.preventDefault()
+      event.stopImmediatePropagation()
+    }
+    button.addEventListener('click', onClick, { capture: true })
+    return {
+      take() {
+        const taken = count
+        count = 0
+        return taken
+      },
+      stop: () => button.removeEventListener('click', onClick, { capture: true }),
+    }
+  }
+
+  /** Sends the events of Safari on iOS, which numbers both taps as first clicks. */
+  function doubleTap(button) {
+    const { x, y, width, height } = button.getBoundingClientRect()
+    const at = { clientX: x + width / 2, clientY: y + height / 2, bubbles: true, cancelable: true }
+    const tap = () => [
+      ...['pointerdown', 'pointerup'].map(
+        (type) => new PointerEvent(type, { ...at, pointerType: 'touch' }),
+      ),
+      ...['mousedown', 'mouseup', 'click'].map(
+        (type) => new MouseEvent(type, { ...at, detail: 1 }),
+      ),
+    ]
+    for (const event of [...tap(), ...tap()]) button.dispatchEvent(event)
+  }
+
   globalThis.audit = {
+    scrollHalfway,
+    place,
+    countClicks,
+    doubleTap,
     contentDefects,
     overflow,
     overlappingTexts,

@@ -75,7 +75,7 @@ export function ProduceDialog({
         }}
         onKeyDown={(event) => {
           const isSubmit = event.key === 'Enter' && (event.metaKey || event.ctrlKey)
-          if (isSubmit && isReady && !event.repeat) start()
+          if (isSubmit && isReady && !event.defaultPrevented) start()
         }}
       >
         {like === undefined ? null : (
