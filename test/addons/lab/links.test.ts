@@ -110,3 +110,17 @@ test('every step of a finished lesson is open', async () => {
   expect(tab.course.step).toBe(2)
   expect(tab.player.run.recording.view.records.size).toBeGreaterThan(0)
 })
+
+test('a completed step is still done after a reload, until the learner restarts it', async () => {
+  let tab = await openTab('?lesson=1&step=1')
+  tab.course.skip()
+  tab = await openTab('', tab.options)
+  expect([tab.course.step, tab.course.isDone]).toEqual([0, true])
+  tab.course.startAt(0)
+  tab = await openTab('', tab.options)
+  expect([tab.course.step, tab.course.isDone]).toEqual([0, false])
+  tab.course.skip()
+  tab.course.go(1)
+  tab = await openTab('', tab.options)
+  expect([tab.course.step, tab.course.isDone]).toEqual([1, false])
+})

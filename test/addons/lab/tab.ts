@@ -20,13 +20,15 @@ interface TabOptions {
   readonly storage?: Map<string, string>
   /** Without clusters a tab opens at once, but no step completes. */
   readonly hasClusters?: boolean
+  /** The history of the tab before a reload. */
+  readonly history?: History
 }
 
 /** The newest tab has the focus. Call `vi.unstubAllGlobals` after the test. */
 export async function openTab(url: string, options: TabOptions = {}) {
   const { home = 'browser', storage = new Map(), hasClusters = true } = options
   const commands: Promise<void>[] = []
-  const history = new History(url)
+  const { history = new History(url) } = options
   let onFrame: (now: number) => void
   let now = 0
   class Worker extends EventTarget {
@@ -65,6 +67,8 @@ export async function openTab(url: string, options: TabOptions = {}) {
     focus,
     settle,
     location: history.location,
+    /** Pass these to `openTab` to reload the tab. */
+    options: { ...options, storage, history },
     async drawFrame(afterMs: number) {
       now += afterMs
       onFrame(now)

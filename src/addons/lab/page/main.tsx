@@ -9,6 +9,7 @@ import { BookmarkStore } from './bookmark-store.ts'
 import { Course } from './course.ts'
 import { followScreenSize } from './full-screen.ts'
 import { Handout } from './handout.tsx'
+import { keepFocus } from './keep-focus.ts'
 import { listenToKeys } from './keys.ts'
 import { NO_LESSON, readUrlOptions } from './page-address.ts'
 import { Page } from './page.tsx'
@@ -40,6 +41,7 @@ async function open(library: Library, root: HTMLElement): Promise<void> {
   listenToKeys(player, course)
   followScreenSize()
   ignoreDoubleClicks()
+  keepFocus(root)
   addEventListener('popstate', () => course.followHistory())
   addEventListener('storage', () => {
     bookmarks.refresh()

@@ -51,10 +51,30 @@ export function showLessonInUrl(name: string, step: number, isNewPage: boolean):
   else replaceUrl(address.href)
 }
 
+/** What the browser keeps with an entry of its history, also over a reload. */
+interface EntryState {
+  readonly id?: number
+  /** Whether the learner has completed the step that the URL names. */
+  readonly isDone?: boolean
+}
+
+function entryState(): EntryState {
+  return { ...(history.state as EntryState | null) }
+}
+
 /** Returns an ID for the current entry of the browser's history. */
 export function historyEntry(): number {
-  if (typeof history.state !== 'number') history.replaceState(Math.random(), '')
-  return history.state as number
+  const { id = Math.random() } = entryState()
+  if (id !== entryState().id) history.replaceState({ id }, '')
+  return id
+}
+
+export function isStepDoneInUrl(): boolean {
+  return entryState().isDone === true
+}
+
+export function markStepInUrl(isDone: boolean): void {
+  if (isDone !== isStepDoneInUrl()) history.replaceState({ ...entryState(), isDone }, '')
 }
 
 /** Returns the options of the `npm run sim` run that the URL requests, if any. */

@@ -34,6 +34,9 @@ export function Page({ player, course, isEmbedded }: PageProps & { readonly isEm
     return player.listen(() => redraw((count) => count + 1))
   }, [player])
   const { lesson, language, index, bookmarks } = course
+  useEffect(() => {
+    document.title = lesson === undefined ? t`Samsa lab` : `${lesson.title} · ${t`Samsa lab`}`
+  }, [lesson?.title, language])
   // The time changes in every frame, but these parts do not depend on it.
   const bar = useMemo(
     () =>

@@ -5,7 +5,7 @@ import type { Page } from 'playwright-core'
 import { poll } from '../../../support/until.ts'
 import type { Visitor } from '../visitor.ts'
 import { audit, auditFully, auditStyles, shows, switchThemes, WAIT_MS, WIDE } from './audit.ts'
-import { doubleClick } from './forms.ts'
+import { actsOnce, doubleClick, formsActOnce } from './forms.ts'
 import { expectOffsetsOfCluster, share } from './lab-cluster.ts'
 import type { Setting } from './tour.ts'
 
@@ -24,6 +24,7 @@ export async function labTour({ start, visit }: Setting): Promise<void> {
   await pressShortcuts(visitor)
   await useSandbox(visitor)
   await useMenus(visitor)
+  await useKeyboard(visitor)
   await useLanguages(visitor)
 
   await visitor.open('/?lang=en#seed=1')
@@ -38,8 +39,15 @@ async function followLesson(visitor: Visitor): Promise<void> {
   await ready(page)
   await speedUp(page)
   await page.fill('[name="value"]', 'coffee')
+  await formsActOnce(page)
   await visitor.button('Write')
   await page.locator('.cell.committed').getByText('coffee').first().waitFor()
+  await page.locator('.lesson[data-step="0"][data-done="true"]').waitFor()
+  await page.reload()
+  await ready(page)
+  await speedUp(page)
+  assert.equal(await page.getAttribute('.lesson', 'data-done'), 'true')
+  assert.equal(await page.title(), `${await page.innerText('.step h1')} · Samsa lab`)
   await doubleClick(page.getByRole('button', { name: 'Next step' }))
   await page.locator('.lesson[data-step="1"][data-done="false"] h2:focus').waitFor()
   await visitor.button('Show me')
@@ -103,7 +111,9 @@ async function useSandbox(visitor: Visitor): Promise<void> {
   const submit = async (act: string, panel?: string, fields: Record<string, string> = {}) => {
     if (panel !== undefined) await page.click(`[data-open="${panel}"]`)
     for (const [name, text] of Object.entries(fields)) await page.fill(`[name="${name}"]`, text)
-    await doubleClick(page.locator(`[data-act="${act}"]`))
+    const button = page.locator(`[data-act="${act}"]`)
+    await actsOnce(button)
+    await doubleClick(button)
   }
   await visitor.open('/?lesson=none')
   await ready(page)
@@ -171,6 +181,23 @@ async function useMenus(visitor: Visitor): Promise<void> {
   assert.deepEqual(await glossary.boundingBox(), place)
   await glossary.click()
   await shows(page.locator('.glossary'), /high watermark/i)
+}
+
+/** A button that removes itself passes the focus to a neighbour, which a held Enter does not press. */
+async function useKeyboard(visitor: Visitor): Promise<void> {
+  const { page } = visitor
+  await visitor.open('/?lesson=none')
+  await ready(page)
+  await page.focus('[data-act="kill 2"]')
+  await page.keyboard.down('Enter')
+  await page.locator('[data-act="start 2"]:focus').waitFor()
+  await page.keyboard.down('Enter')
+  await page.keyboard.up('Enter')
+  await page.click('[data-open="consumer"]')
+  await page.press('[data-act="consume"]', 'Enter')
+  await page.locator('[data-open="consumer"]:focus').waitFor()
+  await page.locator('.client .seen').first().waitFor({ state: 'attached' })
+  assert.equal(await page.locator('[data-act="start 2"]').count(), 1)
 }
 
 /** The menu, the saved choice and the address each outrank the browser's language. */
