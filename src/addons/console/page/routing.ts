@@ -1,7 +1,8 @@
 // Client-side routing. The URL holds the state of the view, so that links can be shared and the
 // back button works.
-import { useEffect, useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { kindOf } from '../../record-search/search-kind.ts'
+import { switchPlace, watchPlaces } from './places.ts'
 
 export interface Route {
   /** The decoded path segments. For example, /topics/orders is ['topics', 'orders']. */
@@ -46,12 +47,14 @@ export function isRevisit(): boolean {
   return isFromHistory
 }
 
-/** Returns the current route, and rerenders the component when it changes. */
+/** Returns the current route, and rerenders the component when it changes. Use it only once. */
 export function useRoute(): Route {
   const [current, setCurrent] = useState(currentRoute)
-  useEffect(() => {
+  useLayoutEffect(() => {
+    watchPlaces()
     const look = ({ type }: Event): void => {
       isFromHistory = type === 'popstate'
+      if (isFromHistory) switchPlace()
       setCurrent(currentRoute())
     }
     addEventListener('popstate', look)
@@ -67,8 +70,11 @@ export function useRoute(): Route {
 /** Navigates to a URL. Set `replace` for minor changes that should not add a history entry. */
 export function navigate(to: string, { replace = false }: { replace?: boolean } = {}): void {
   if (to === location.pathname + location.search) return
-  if (replace) history.replaceState(null, '', to)
-  else history.pushState(null, '', to)
+  if (replace) history.replaceState(history.state, '', to)
+  else {
+    history.pushState(null, '', to)
+    switchPlace()
+  }
   dispatchEvent(new Event(NAVIGATED))
 }
 

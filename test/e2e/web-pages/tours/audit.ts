@@ -8,7 +8,7 @@ import { poll } from '../../../support/until.ts'
 /** Only a broken page takes this long. */
 export const WAIT_MS = Number(process.env['PAGE_WAIT_MS'] ?? 120_000)
 export const WIDE = { width: 1280, height: 800 }
-const NARROW = { width: 390, height: 800 }
+export const NARROW = { width: 390, height: 800 }
 
 /** Waits until the visible text matches. Each run of white space counts as one space. */
 export async function shows(place: Locator, pattern: RegExp): Promise<void> {

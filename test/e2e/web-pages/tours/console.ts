@@ -8,10 +8,14 @@ import { GROUP_CHECKS } from '../group-checks.ts'
 import { call, commit, create, register, send } from '../scene.ts'
 import type { Visitor } from '../visitor.ts'
 import { audit, auditFully, auditStyles, localLinks, shows, switchThemes } from './audit.ts'
+import { clusterTour } from './console-cluster.ts'
 import { formsTour } from './console-forms.ts'
 import { jobsTour } from './console-jobs.ts'
+import { placesTour } from './console-places.ts'
 import { AUTHORIZER, choose, drinkSchema, openConsole } from './console-setup.ts'
 import { pressShortcuts } from './console-shortcuts.ts'
+import { formsActOnce } from './forms.ts'
+import { keepsPlaceInAnyWindow } from './places.ts'
 import { showsRows } from './tables.ts'
 import type { Setting, Tour } from './tour.ts'
 
@@ -20,6 +24,8 @@ export const CONSOLE_TOURS: Readonly<Record<string, Tour>> = {
   'console-actions': actionsTour,
   'console-forms': formsTour,
   'console-jobs': jobsTour,
+  'console-places': placesTour,
+  'console-cluster': clusterTour,
 }
 
 const ORDERS = [
@@ -148,6 +154,9 @@ async function auditView({ page, url }: Visitor, content: RegExp): Promise<void>
     await showsRows(page.getByRole('table').filter({ has }).first(), row)
   }
   await auditFully(page)
+  await formsActOnce(page)
+  await keepsPlaceInAnyWindow(page)
+  await shows(page.getByRole('main'), content)
   // The console serves its page at any path, so a request does not reveal a wrong link.
   const views = await page.locator('nav[aria-label=Console] li a').all()
   const paths = await Promise.all(views.map((link) => link.getAttribute('href')))

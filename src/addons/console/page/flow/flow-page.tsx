@@ -1,5 +1,5 @@
-// The Map page, which shows who writes and reads each topic. The URL holds the filter and the
-// selected node.
+// The Map page, which shows who writes and reads each topic. The URL holds the filter, the
+// zoom and the selected node.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Failure } from '../components/dialog.tsx'
 import { FilterField } from '../components/filter-field.tsx'
@@ -29,7 +29,7 @@ const MAP_MARGIN = 48
 export function FlowPage({ query }: { readonly query: URLSearchParams }) {
   const hidesOld = !query.get('q') && !query.has('focus')
   const { report, graph, wholeGraph, unavailable, error } = useFlow({ hidesOld })
-  const [zoom, setZoom] = useState(1)
+  const zoom = ZOOMS.find((each) => each === Number(query.get('zoom'))) ?? 1
   return (
     <section class="page">
       <header class="bar">
@@ -41,7 +41,9 @@ export function FlowPage({ query }: { readonly query: URLSearchParams }) {
               class="field"
               aria-label="Zoom"
               value={zoom}
-              onChange={(event) => setZoom(Number(event.currentTarget.value))}
+              onChange={({ currentTarget: { value } }) =>
+                updateQuery({ zoom: value === '1' ? null : value }, { replace: true })
+              }
             >
               {ZOOMS.map((each) => (
                 <option key={each} value={each}>

@@ -12,16 +12,17 @@ import type { RecordsParams } from './records-params.ts'
 interface BarProps {
   readonly params: RecordsParams
   readonly partitions: number
+  readonly reload: () => void
   readonly children: ComponentChildren
 }
 
-export function RecordsBar({ params, partitions, children }: BarProps) {
+export function RecordsBar({ params, partitions, reload, children }: BarProps) {
   const { query, isLive } = params
   const partition = query.partitions === null ? '' : query.partitions.join(',')
   const canBeLive = query.place.at === 'newest' && query.search === undefined
   return (
     <div class="bar">
-      <SearchField params={params} />
+      <SearchField params={params} reload={reload} />
       <NamedFilters topic={query.topic} />
       <PositionField params={params} />
       {partitions < 2 && partition === '' ? null : (
@@ -58,7 +59,7 @@ export function RecordsBar({ params, partitions, children }: BarProps) {
   )
 }
 
-function SearchField({ params }: { readonly params: RecordsParams }) {
+function SearchField({ params, reload }: Pick<BarProps, 'params' | 'reload'>) {
   const [typed, setTyped] = useInputText(params.text)
   const field = useRef<HTMLInputElement>(null)
   useShortcuts({ '/': () => field.current?.focus() })
@@ -76,6 +77,7 @@ function SearchField({ params }: { readonly params: RecordsParams }) {
       onSubmit={(event) => {
         event.preventDefault()
         search(typed)
+        if (typed === params.text) reload()
       }}
     >
       <input

@@ -35,6 +35,8 @@ interface RecordsState {
   readonly skipped: number
   readonly isLoading: boolean
   readonly isAll: boolean
+  /** The end offsets up to which the list has been read. */
+  readonly ends: Offsets
   /** Partitions that are missing from the list because they have no leader. */
   readonly leaderless: readonly number[]
   readonly progress: Omit<SearchLine, 'rows'> | undefined
@@ -47,10 +49,8 @@ interface RecordsState {
 interface LeftList {
   readonly listState: RecordsState
   readonly nextOffsets: Offsets | undefined
-  readonly endOffsets: Offsets
   readonly heldRows: RecordRow[]
   readonly isAtTop: boolean
-  readonly scrollTop: number
 }
 
 /** The lists that the Back button can return to, by query, oldest first. */
@@ -74,6 +74,7 @@ const INITIAL_STATE: RecordsState = {
   skipped: 0,
   isLoading: true,
   isAll: false,
+  ends: {},
   leaderless: [],
   progress: undefined,
   error: undefined,
@@ -93,14 +94,12 @@ class RecordsLoader {
   readonly #reload: () => void
   #listState = INITIAL_STATE
   #nextOffsets: Offsets | undefined
-  #endOffsets: Offsets = {}
   #heldRows: RecordRow[] = []
   #isReading = false
   #live: AbortController | undefined
   #isLiveWanted = false
   /** Whether the list is scrolled to the top, so that new records are shown immediately. */
   isAtTop = true
-  scrollTop = 0
 
   constructor(query: RecordsQuery, show: (listState: RecordsState) => void, reload: () => void) {
     this.#reload = reload
@@ -125,37 +124,35 @@ class RecordsLoader {
 
   resume(left: LeftList, isLive: boolean): void {
     this.#nextOffsets = left.nextOffsets
-    this.#endOffsets = left.endOffsets
     this.#heldRows = left.heldRows
     this.isAtTop = left.isAtTop
-    this.scrollTop = left.scrollTop
     this.#setState(left.listState)
+    void this.refresh()
     this.setLive(isLive)
   }
 
-  /** Returns the list for `resume`, unless it has failed or is an unfinished search. */
+  /** Returns the list for `resume`, unless it is empty, has failed or is an unfinished search. */
   close(): LeftList | undefined {
     this.#abort.abort()
     this.#live?.abort()
     const listState = this.#listState
     const isLoaded = this.#nextOffsets !== undefined || listState.isAll
-    if (!isLoaded || listState.error !== undefined) return undefined
+    if (!isLoaded || listState.rows.length === 0 || listState.error !== undefined) return undefined
     return {
       listState,
       nextOffsets: this.#nextOffsets,
-      endOffsets: this.#endOffsets,
       heldRows: this.#heldRows,
       isAtTop: this.isAtTop,
-      scrollTop: this.scrollTop,
     }
   }
 
-  /** Appends the records that were written after an oldest-first list had reached its end. */
-  async extend(): Promise<void> {
+  /** Adds the records that were written after a search or an oldest-first list had ended. */
+  async refresh(): Promise<void> {
     const { place, search } = this.#query
-    if (place.at === 'newest' || search !== undefined || !this.#listState.isAll) return
-    this.#setState({ ...this.#listState, isAll: false })
-    await this.more()
+    if (!this.#listState.isAll || (place.at === 'newest' && search === undefined)) return
+    const isLoading = search !== undefined
+    this.#setState({ ...this.#listState, isAll: false, isLoading, progress: undefined })
+    await (search === undefined ? this.more() : this.#search())
   }
 
   /** Loads the next page. Does nothing if a page is already loading. */
@@ -167,11 +164,11 @@ class RecordsLoader {
     try {
       const request = { topic, partitions, place, decoders, count: PAGE, ...next }
       const page = await callApi('records', request, this.#abort.signal)
-      if (this.#nextOffsets === undefined) this.#endOffsets = page.ends
+      const { ends } = this.#nextOffsets === undefined ? page : this.#listState
       this.#nextOffsets = page.next
       const rows = [...this.#listState.rows, ...page.rows]
       const { isAll, leaderless } = page
-      const now = { rows, isAll, leaderless, isLoading: false, error: undefined }
+      const now = { rows, isAll, ends, leaderless, isLoading: false, error: undefined }
       this.#setState({ ...this.#listState, ...now })
     } catch (error) {
       this.#fail(error)
@@ -207,7 +204,7 @@ class RecordsLoader {
     while (!signal.aborted) {
       try {
         const { topic, decoders = {} } = this.#query
-        const request = { topic, decoders, from: this.#endOffsets }
+        const request = { topic, decoders, from: this.#listState.ends }
         await listen('live', request, signal, (line) => this.#onLiveRows(line))
       } catch (error) {
         this.#fail(error)
@@ -219,7 +216,7 @@ class RecordsLoader {
   }
 
   #onLiveRows({ rows, skipped, next }: LiveLine): void {
-    this.#endOffsets = { ...this.#endOffsets, ...next }
+    this.#listState = { ...this.#listState, ends: { ...this.#listState.ends, ...next } }
     const fresh = rows.toSorted(newestFirst)
     if (this.isAtTop) this.#prependRows(fresh, skipped)
     else {
@@ -278,13 +275,15 @@ class RecordsLoader {
       ...(place.at === 'offset' && { fromOffset: place.offset }),
     }
     const found: RecordRow[] = []
+    // A repeated search shows the earlier results until it is done, so that the list stays in place.
+    const earlier = this.#listState.rows
     try {
       await listen('search', request, this.#abort.signal, ({ rows, ...progress }) => {
         insertNewest(found, rows, MAX_SEARCH_RESULTS)
         const { leaderless } = progress
         this.#setState({
           ...this.#listState,
-          rows: [...found],
+          rows: earlier.length > 0 && !progress.isDone ? earlier : [...found],
           progress,
           leaderless,
           isLoading: false,
@@ -319,13 +318,8 @@ export interface Records extends RecordsState {
   readonly more: () => void
   readonly release: () => void
   readonly stop: () => void
-  readonly extend: () => void
+  readonly refresh: () => void
   readonly setAtTop: (isAtTop: boolean) => void
-  /** Incremented when the Back button has restored a list, which must then scroll to `scrollTop`. */
-  readonly resumes: number
-  /** Returns the last position that `setScrollTop` has stored for this list. */
-  readonly scrollTop: () => number
-  readonly setScrollTop: (top: number) => void
 }
 
 /** Returns the records for a query. Changing `reloadCount` runs the same query again. */
@@ -335,7 +329,6 @@ export function useRecords(query: RecordsQuery, isLive: boolean, reloadCount: nu
   const [reloads, setReloads] = useState(0)
   const reload = (): void => setReloads((before) => before + 1)
   const key = JSON.stringify(query)
-  const [resumes, setResumes] = useState(0)
   const shownKey = useRef<string>(undefined)
   useEffect(() => {
     const own = new RecordsLoader(query, setListed, reload)
@@ -344,10 +337,7 @@ export function useRecords(query: RecordsQuery, isLive: boolean, reloadCount: nu
     loader.current = own
     shownKey.current = key
     if (left === undefined) void own.begin(isLive)
-    else {
-      own.resume(left, isLive)
-      setResumes((before) => before + 1)
-    }
+    else own.resume(left, isLive)
     return () => remember(key, own.close())
   }, [key, reloadCount, reloads])
   useEffect(() => loader.current?.setLive(isLive), [isLive])
@@ -358,12 +348,7 @@ export function useRecords(query: RecordsQuery, isLive: boolean, reloadCount: nu
     more: () => void loader.current?.more(),
     release: () => loader.current?.release(),
     stop: () => loader.current?.stop(),
-    extend: () => void loader.current?.extend(),
-    resumes,
-    scrollTop: () => loader.current?.scrollTop ?? 0,
-    setScrollTop: (top) => {
-      if (loader.current !== undefined) loader.current.scrollTop = top
-    },
+    refresh: () => void loader.current?.refresh(),
     setAtTop: (isAtTop) => {
       if (loader.current === undefined) return
       const wasAtTop = loader.current.isAtTop

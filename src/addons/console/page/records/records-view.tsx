@@ -1,7 +1,7 @@
 // The Records tab, which consists of the toolbar, the record list and the panel for the selected
 // record.
 import type { RefObject } from 'preact'
-import { useLayoutEffect, useRef } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
 import { startOf } from '../../../../../base/printable.ts'
 import type { Decoders, RecordRow, ContentPreview, TopicInfo, FullRecord } from '../../contract.ts'
 import { updateQuery } from '../routing.ts'
@@ -45,7 +45,7 @@ export function RecordsView(props: RecordsViewProps) {
     return row.partition === open?.partition && row.offset === open.offset
   })
   const show = (row: RecordRow | undefined): void => {
-    records.setAtTop(row === undefined && records.scrollTop() === 0)
+    if (row !== undefined) records.setAtTop(false)
     const record = row === undefined ? null : `${row.partition}:${row.offset}`
     updateQuery({ record }, { replace: open !== undefined && row !== undefined })
   }
@@ -69,7 +69,11 @@ export function RecordsView(props: RecordsViewProps) {
   }
   return (
     <div class="records">
-      <RecordsBar params={params} partitions={facts?.partitions.length ?? 1}>
+      <RecordsBar
+        params={params}
+        partitions={facts?.partitions.length ?? 1}
+        reload={records.reload}
+      >
         <DecoderButton decoders={decoders} set={setDecoders} />
         <SendBackListed topic={topic} rows={rows} />
       </RecordsBar>
@@ -82,7 +86,7 @@ export function RecordsView(props: RecordsViewProps) {
         </p>
       )}
       <div class={`split ${open === undefined ? '' : 'open'}`}>
-        <List records={records} at={at} params={params} {...{ scroller, show, produce }} />
+        <List {...{ records, at, params, facts, scroller, show, produce }} />
         {open === undefined ? null : (
           <RecordPanel
             key={`${open.partition}:${open.offset}:${records.reloads}`}
@@ -107,7 +111,7 @@ function useCurrentRecords({ query, isLive }: RecordsParams, props: RecordsViewP
   const readable = facts?.partitions.map(({ leader }) => leader >= 0)
   useChange(error ?? (facts && [facts.id, readable]), records.reload)
   const isBack = records.leaderless.some((partition) => readable?.[partition])
-  useChange(props.produceCount, records.extend)
+  useChange(props.produceCount, records.refresh)
   useChange(isBack, () => isBack && records.reload())
   const newest = records.rows.at(query.place.at === 'newest' || query.search ? 0 : -1)
   useOutdated(newest ? [{ ...newest, topic }] : [], records.reload)
@@ -129,6 +133,7 @@ function LeaderlessNotice({ of: { leaderless, progress } }: { readonly of: Recor
 interface ListProps {
   readonly records: Records
   readonly params: RecordsParams
+  readonly facts: TopicInfo | undefined
   /** Index of the open record, or -1. */
   readonly at: number
   readonly scroller: RefObject<HTMLDivElement | null>
@@ -136,30 +141,22 @@ interface ListProps {
   readonly produce: () => void
 }
 
-function List({ records, params, at, scroller, show, produce }: ListProps) {
+function List({ records, params, facts, at, scroller, show, produce }: ListProps) {
   const { rows, held, more, release, setAtTop } = records
+  const isBehind = isPausedBehind(records, params, facts)
   const toTop = (): void => {
-    release()
+    if (isBehind) records.reload()
+    else release()
     scroller.current?.scrollTo({ top: 0 })
   }
-  // A narrow window hides the list while a record is open, and a hidden list cannot scroll.
   const isClosed = params.open === undefined
-  const restoreScroll = (): void => {
-    scroller.current!.scrollTo({ top: records.scrollTop() })
-  }
-  useLayoutEffect(restoreScroll, [records.resumes])
-  useLayoutEffect(() => {
-    if (isClosed && scroller.current!.scrollTop === 0) restoreScroll()
-  }, [isClosed])
-  const scrolled = (top: number): void => {
-    records.setScrollTop(top)
-    setAtTop(top <= 0 && isClosed)
-  }
+  const scrolled = (top: number): void => setAtTop(top <= 0 && isClosed)
+  useEffect(() => scrolled(scroller.current!.scrollTop), [isClosed])
   return (
     <div class="list">
-      {held > 0 ? (
+      {held > 0 || isBehind ? (
         <button class="button main fresh" onClick={toTop}>
-          ↑ {plural(held, 'new record')}
+          ↑ {isBehind ? 'New records' : plural(held, 'new record')}
         </button>
       ) : null}
       <Rows
@@ -183,6 +180,12 @@ function List({ records, params, at, scroller, show, produce }: ListProps) {
       </Rows>
     </div>
   )
+}
+
+/** Returns whether live mode is off, and the topic has grown since a newest-first list was read. */
+function isPausedBehind({ ends }: Records, params: RecordsParams, facts?: TopicInfo): boolean {
+  if (params.isLive || params.query.place.at !== 'newest') return false
+  return facts?.partitions.some(({ partition, end }) => end > (ends[partition] ?? end)) ?? false
 }
 
 export function scrollTo(scroller: HTMLDivElement, index: number): void {
