@@ -12,8 +12,9 @@ import {
 } from '../../client/admin/users.ts'
 import { placeholderProblem } from '../../config/placeholder.ts'
 import type { ClusterSession } from './cluster-session.ts'
-import type { Acl, AclsInfo, Mechanism, NewPassword, UserInfo } from './contract.ts'
-import { ConsoleError, kafkaFailure } from './errors.ts'
+import type { Acl, AclsInfo, Mechanism, NewPassword, UserInfo, Seen } from './contract.ts'
+import { ConsoleError, kafkaFailure, requireSeen } from './errors.ts'
+import { userVersion } from './versions.ts'
 
 /** Names the console's user if broker `to` does not allow that user to describe the cluster. */
 export async function accessNote(session: ClusterSession, to: number): Promise<string | undefined> {
@@ -117,7 +118,7 @@ export async function listUsers(session: ClusterSession): Promise<UserInfo[]> {
  */
 export async function setPassword(
   session: ClusterSession,
-  { user, password, mechanisms }: NewPassword,
+  { user, password, mechanisms, seen }: NewPassword & Seen,
 ): Promise<void> {
   if (password === '') throw new ConsoleError('The password must not be empty.', 400)
   const problem = placeholderProblem(password)
@@ -129,6 +130,7 @@ export async function setPassword(
     )
   }
   const before = await mechanismsOf(session, user)
+  await requireSeen(`User ${user}`, seen, () => userVersion(before))
   for (const mechanism of mechanisms) await alter(session, { user, mechanism, password })
   for (const mechanism of before.filter((old) => !mechanisms.includes(old)))
     await alter(session, { user, mechanism, password: null })
@@ -136,10 +138,11 @@ export async function setPassword(
 
 export async function deleteUser(
   session: ClusterSession,
-  { user }: { readonly user: string },
+  { user, seen }: { readonly user: string } & Seen,
 ): Promise<void> {
   const mechanisms = await mechanismsOf(session, user)
   if (mechanisms.length === 0) throw new ConsoleError(`User ${user} does not exist.`, 404)
+  await requireSeen(`User ${user}`, seen, () => userVersion(mechanisms))
   for (const mechanism of mechanisms) await alter(session, { user, mechanism, password: null })
 }
 

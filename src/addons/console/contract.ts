@@ -65,8 +65,8 @@ export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   readonly topicFigures: { request: { topics: readonly string[] }; response: TopicStatsResponse }
   readonly topic: { request: { topic: string }; response: TopicInfo }
   readonly createTopic: { request: NewTopic; response: EmptyBody }
-  readonly deleteTopic: { request: { topic: string }; response: EmptyBody }
-  readonly emptyTopic: { request: { topic: string }; response: EmptyBody }
+  readonly deleteTopic: { request: { topic: string } & Seen; response: EmptyBody }
+  readonly emptyTopic: { request: { topic: string } & Seen; response: EmptyBody }
   readonly copyRecords: { request: { from: string; to: string }; line: CopyLine }
   readonly records: { request: RecordsRequest; response: RecordsPage }
   readonly record: { request: RecordLocation & WithDecoders; response: FullRecord }
@@ -90,24 +90,27 @@ export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   readonly groupsOfTopic: { request: { topic: string }; response: readonly GroupOfTopic[] }
   readonly previewReset: { request: ResetRequest; response: readonly OffsetChange[] }
   readonly planReset: { request: ResetRequest; response: ResetPlan }
-  readonly reset: { request: CommitResetRequest; response: EmptyBody }
-  readonly deleteGroup: { request: { group: string }; response: EmptyBody }
+  readonly reset: { request: CommitResetRequest & Seen; response: EmptyBody }
+  readonly deleteGroup: { request: { group: string } & Seen; response: EmptyBody }
   readonly segments: { request: { topic: string }; response: SegmentsInfo }
   readonly clients: { request: EmptyBody; response: ClientsInfo }
   readonly transactions: { request: EmptyBody; response: readonly TransactionInfo[] }
-  readonly abortTransaction: { request: { transactionalId: string }; response: EmptyBody }
+  readonly abortTransaction: { request: { transactionalId: string } & Seen; response: EmptyBody }
   readonly nodes: { request: EmptyBody; response: NodesInfo }
   readonly settings: { request: SettingsOf; response: readonly Setting[] }
   readonly previewSetting: { request: SettingChange; response: readonly SettingLoss[] }
-  readonly changeSetting: { request: SettingChange; response: EmptyBody }
+  readonly changeSetting: { request: SeenSettingChange; response: EmptyBody }
   readonly topicKeys: { request: EmptyBody; response: readonly TopicKey[] }
-  readonly addPartitions: { request: { topic: string; partitions: number }; response: EmptyBody }
+  readonly addPartitions: {
+    request: { topic: string; partitions: number } & Seen
+    response: EmptyBody
+  }
   readonly acls: { request: EmptyBody; response: AclsInfo }
   readonly createAcls: { request: { acls: readonly Acl[] }; response: EmptyBody }
   readonly deleteAcl: { request: Acl; response: EmptyBody }
   readonly users: { request: EmptyBody; response: readonly UserInfo[] }
-  readonly setPassword: { request: NewPassword; response: EmptyBody }
-  readonly deleteUser: { request: { user: string }; response: EmptyBody }
+  readonly setPassword: { request: NewPassword & Seen; response: EmptyBody }
+  readonly deleteUser: { request: { user: string } & Seen; response: EmptyBody }
   readonly subjects: { request: EmptyBody; response: readonly string[] }
   /** An element of the response is null if the registry did not return that subject. */
   readonly subjectSummaries: {
@@ -116,7 +119,7 @@ export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   }
   readonly subject: { request: { subject: string }; response: SubjectInfo }
   readonly subjectVersion: { request: VersionName; response: VersionInfo }
-  readonly registerSchema: { request: NewSchema; response: Registered }
+  readonly registerSchema: { request: NewSchema & Seen; response: Registered }
   readonly referrers: { request: VersionName; response: Referrers }
   readonly schema: { request: SchemaName; response: SchemaInfo }
   readonly schemaFile: { request: SchemaFile; response: Pick<SchemaInfo, 'messages'> }
@@ -166,6 +169,12 @@ export function isChange(name: keyof Calls): boolean {
 /** Ends the error message of a change that got no response. */
 export const UNKNOWN_OUTCOME =
   'The outcome is unknown. Check whether the change was made before you try again.'
+
+/** A part of each request that deletes or replaces something. */
+export interface Seen {
+  /** The version that the user saw, from versions.ts. Without it, the change is unconditional. */
+  readonly seen?: string | undefined
+}
 
 type EmptyBody = Readonly<Record<string, never>>
 
@@ -549,6 +558,11 @@ export interface SettingChange extends SettingsOf {
   readonly name: string
   /** The new value, or null to remove the override. */
   readonly value: string | null
+}
+
+export interface SeenSettingChange extends SettingChange, Seen {
+  /** The settings that the user saw. A change for all nodes is made on the page of one node. */
+  readonly seenOn?: SettingsOf
 }
 
 /** Existing records that a change of a setting would delete. */

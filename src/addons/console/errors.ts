@@ -35,6 +35,19 @@ export function kafkaFailure(
   return new ConsoleError(`${what}: ${name}.${reason}${hint === undefined ? '' : ` ${hint}`}`)
 }
 
+/** Rejects a change if `subject`, such as "Topic orders", no longer has the version `seen`. */
+export async function requireSeen(
+  subject: string,
+  seen: string | undefined,
+  currentVersion: () => Promise<string> | string,
+): Promise<void> {
+  if (seen === undefined || seen === (await currentVersion())) return
+  throw new ConsoleError(
+    `${subject} has changed since this dialog was opened, so your change was not made. ` +
+      'Close the dialog, check the current state, and try again.',
+  )
+}
+
 /** Rethrows the error of a change. If the connection failed, it may still have been made. */
 export function rethrowForChange(error: unknown): never {
   const isLost =

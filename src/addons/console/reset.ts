@@ -5,6 +5,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { deleteGroup } from '../../client/admin/groups.ts'
 import { fetchPositions } from '../../client/admin/positions.ts'
 import {
+  type Client,
   commitOffsets,
   describeForReset,
   alterShareGroupOffsets,
@@ -12,11 +13,12 @@ import {
 } from '../../client/index.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import type { ClusterSession } from './cluster-session.ts'
-import type { OffsetChange, CommitResetRequest, ResetPlan, ResetRequest } from './contract.ts'
-import { requireGroup, type ListedGroup } from './groups.ts'
+import type { OffsetChange, CommitResetRequest, ResetPlan, ResetRequest, Seen } from './contract.ts'
+import { describeGroup, requireGroup, type ListedGroup } from './groups.ts'
 import { partitionsOf, readablePartitions, noLeaderError } from './leaders.ts'
 import { mapOf } from './records.ts'
-import { ConsoleError, kafkaFailure } from './errors.ts'
+import { ConsoleError, kafkaFailure, requireSeen } from './errors.ts'
+import { offsetsVersion } from './versions.ts'
 import { shiftWarning } from '../../client/admin/share-offsets.ts'
 
 export async function planReset(
@@ -70,12 +72,23 @@ export async function previewReset(
 
 export async function reset(
   session: ClusterSession,
-  { group, topics }: CommitResetRequest,
+  { group, topics, seen }: CommitResetRequest & Seen,
 ): Promise<void> {
   const client = await session.client()
-  const { type } = await requireIdleGroup(session, group)
+  const listed = await requireIdleGroup(session, group)
   const places = new Map(topics.map(({ topic, offsets }) => [topic, mapOf(offsets)]))
-  await (type === 'share' ? alterShareGroupOffsets : commitOffsets)(client, group, places)
+  await requireSeen(`Group ${group}`, seen, async () => {
+    const all = await committedOffsets(client, listed)
+    return offsetsVersion(all.filter(({ topic, partition }) => places.get(topic)?.has(partition)))
+  })
+  await (listed.type === 'share' ? alterShareGroupOffsets : commitOffsets)(client, group, places)
+}
+
+async function committedOffsets(client: Client, group: ListedGroup) {
+  const topics = (await fetchPositions(client, [group])).get(group.group) ?? []
+  return [...topics].flatMap(([topic, places]) =>
+    Array.from(places, ([partition, { offset }]) => ({ topic, partition, committed: offset })),
+  )
 }
 
 async function requireIdleGroup(
@@ -98,10 +111,14 @@ async function requireIdleGroup(
 
 export async function deleteIdleGroup(
   session: ClusterSession,
-  { group }: { readonly group: string },
+  { group, seen }: { readonly group: string } & Seen,
 ): Promise<void> {
   const client = await session.client()
-  await requireGroup(client, group)
+  const { state } = await requireGroup(client, group)
+  // The broker rejects the deletion of a group with members, and gives the better reason.
+  await requireSeen(`Group ${group}`, state === 'Empty' ? seen : undefined, async () =>
+    offsetsVersion((await describeGroup(session, { group })).offsets),
+  )
   const { errorCode, errorMessage } = await deleteGroup(client, group)
   if (errorCode !== errors.NONE)
     throw kafkaFailure('The group was not deleted', errorCode, errorMessage)

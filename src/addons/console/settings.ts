@@ -4,8 +4,9 @@ import { errors } from '../../../protocol/errors.ts'
 import { alterConfigs, describeConfigs } from '../../client/admin/configs.ts'
 import { topicKeys } from '../../config/keys/topic.ts'
 import type { ClusterSession } from './cluster-session.ts'
-import type { Setting, SettingChange, SettingsOf, SettingSource, TopicKey } from './contract.ts'
-import { kafkaFailure } from './errors.ts'
+import type { SeenSettingChange, Setting, SettingsOf, SettingSource, TopicKey } from './contract.ts'
+import { kafkaFailure, requireSeen } from './errors.ts'
+import { settingVersion } from './versions.ts'
 
 /** Maps Kafka's ConfigSource IDs to the sources that the page shows. */
 const SOURCES: Readonly<Record<number, SettingSource>> = {
@@ -58,8 +59,12 @@ function htmlToText(html: string): string {
 
 export async function changeSetting(
   session: ClusterSession,
-  { name, value, ...of }: SettingChange,
+  { name, value, seen, seenOn, ...of }: SeenSettingChange,
 ): Promise<void> {
+  await requireSeen(`The setting ${name}`, seen, async () => {
+    const all = await settingsOf(session, seenOn ?? of)
+    return settingVersion(all.find((setting) => setting.name === name))
+  })
   const client = await session.client()
   const { errorCode, errorMessage } = await alterConfigs(client, resourceOf(of), [{ name, value }])
   if (errorCode !== errors.NONE)

@@ -24,9 +24,10 @@ import {
   type TopicMetadata,
 } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
-import type { NewTopic, TopicEntry, TopicInfo, TopicStatsResponse } from './contract.ts'
+import type { NewTopic, TopicEntry, TopicInfo, TopicStatsResponse, Seen } from './contract.ts'
 import { liveMetadata, readablePartitions, noLeaderError } from './leaders.ts'
-import { ConsoleError, kafkaFailure } from './errors.ts'
+import { ConsoleError, kafkaFailure, requireSeen } from './errors.ts'
+import { topicVersion } from './versions.ts'
 import { isInternalTopic } from './own-topics.ts'
 
 export async function listTopics(session: ClusterSession): Promise<TopicEntry[]> {
@@ -165,7 +166,7 @@ export async function createTopic(
 
 export async function addPartitions(
   session: ClusterSession,
-  { topic: name, partitions }: { readonly topic: string; readonly partitions: number },
+  { topic: name, partitions, seen }: { readonly topic: string; readonly partitions: number } & Seen,
 ): Promise<void> {
   if (!Number.isInteger(partitions) || partitions >= 2 ** 31) {
     throw new ConsoleError(
@@ -174,10 +175,19 @@ export async function addPartitions(
     )
   }
   const client = await session.client()
+  await requireSeenTopic(client, name, seen)
   const { errorCode, errorMessage } = (await increasePartitions(client, [name], partitions))[0]!
   if (errorCode !== errors.NONE)
     throw kafkaFailure('No partitions were added', errorCode, errorMessage)
   await waitForLeaders(client, name, partitions)
+}
+
+function requireSeenTopic(client: Client, name: string, seen: string | undefined): Promise<void> {
+  return requireSeen(`Topic ${name}`, seen, async () => {
+    const { errorCode, topicId } = (await liveMetadata(client, [name])).topics[0]!
+    if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `Topic ${name}`)
+    return topicVersion({ id: topicId })
+  })
 }
 
 const LEADER_WAIT_MS = 5000
@@ -198,9 +208,10 @@ async function waitForLeaders(client: Client, name: string, minPartitions: numbe
 
 export async function deleteTopic(
   session: ClusterSession,
-  { topic: name }: { readonly topic: string },
+  { topic: name, seen }: { readonly topic: string } & Seen,
 ): Promise<void> {
   const client = await session.client()
+  await requireSeenTopic(client, name, seen)
   const { errorCode, errorMessage } = (await deleteTopics(client, [name]))[0]!
   if (errorCode !== errors.NONE)
     throw kafkaFailure('The topic was not deleted', errorCode, errorMessage)
@@ -209,11 +220,12 @@ export async function deleteTopic(
 /** Deletes all records of a topic. New records continue from the current end offsets. */
 export async function emptyTopic(
   session: ClusterSession,
-  { topic: name }: { readonly topic: string },
+  { topic: name, seen }: { readonly topic: string } & Seen,
 ): Promise<void> {
   const client = await session.client()
   const { leaderless } = await readablePartitions(client, name, null)
   if (leaderless.length > 0) throw noLeaderError(name, leaderless)
+  await requireSeenTopic(client, name, seen)
   const failed = await deleteAllRecords(client, name)
   if (failed !== undefined) {
     const what = `The records of partition ${failed.partition} were not deleted`

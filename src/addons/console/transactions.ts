@@ -8,8 +8,9 @@ import {
 } from '../../client/admin/transactions.ts'
 import type { Client } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
-import type { RecordRow, TransactionInfo } from './contract.ts'
-import { ConsoleError, kafkaFailure } from './errors.ts'
+import type { RecordRow, TransactionInfo, Seen } from './contract.ts'
+import { ConsoleError, kafkaFailure, requireSeen } from './errors.ts'
+import { transactionVersion } from './versions.ts'
 
 export async function openTransactions(session: ClusterSession): Promise<TransactionInfo[]> {
   const client = await session.client()
@@ -53,7 +54,7 @@ export async function withOutcomes(
 
 export async function abortOpenTransaction(
   session: ClusterSession,
-  { transactionalId }: { readonly transactionalId: string },
+  { transactionalId, seen }: { readonly transactionalId: string } & Seen,
 ): Promise<void> {
   const client = await session.client()
   const open = await listTransactions(client, 'open', 'partial')
@@ -61,6 +62,9 @@ export async function abortOpenTransaction(
   if (found?.transactionState !== 'Ongoing') {
     throw new ConsoleError(`Transactional ID ${transactionalId} no longer has an open transaction.`)
   }
+  await requireSeen(`The transaction of ${transactionalId}`, seen, () =>
+    transactionVersion({ producerId: found.producerId, startedAt: found.transactionStartTimeMs }),
+  )
   const errorCode = await abortTransaction(client, found)
   if (errorCode !== errors.NONE)
     throw kafkaFailure('The transaction was not aborted', errorCode, null)

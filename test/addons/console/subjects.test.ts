@@ -1,6 +1,7 @@
 // Tests the calls of the Schemas page, with Samsa's registry and with a minimal one.
 import { expect, test } from 'vitest'
 import { silentLogger } from '../../../base/logger.ts'
+import { subjectVersion } from '../../../src/addons/console/versions.ts'
 import { examine } from '../../../src/addons/registry/bundled-formats.ts'
 import { memoryStore, openRegistryPort, Registry } from '../../../src/addons/registry/index.ts'
 import { readableSchema } from '../../../src/addons/registry/serde/index.ts'
@@ -146,4 +147,18 @@ test('registers references, and finds the subject of a Protobuf import', async (
     version: 1,
   })
   expect(references).toEqual([{ name: 'city.proto', subject: 'city.proto', version: 1 }])
+})
+
+test('rejects a new version if the subject has got another one since the form was opened', async () => {
+  const { harness, register } = await start()
+  const add = (latest: number | undefined, field: string) => {
+    const { schema: text } = avro('id', withDefault(field))
+    const schema = { subject: 's', type: 'AVRO', text, references: [] }
+    return harness.sendRequest('registerSchema', { ...schema, seen: subjectVersion(latest) })
+  }
+  await add(undefined, 'a')
+  await expect(add(undefined, 'b')).rejects.toThrow('Subject s has changed')
+  await register('s', avro('id', withDefault('c')))
+  await expect(add(1, 'b')).rejects.toThrow('Subject s has changed')
+  expect(await add(2, 'b')).toMatchObject({ version: 3 })
 })

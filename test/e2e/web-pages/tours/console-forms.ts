@@ -1,19 +1,31 @@
-// Submits every form of the console with a double click, after checking its dialog on a phone.
+// Submits every form of the console, and checks that it acts once and only on what its user saw.
 import assert from 'node:assert/strict'
 import type { Kafka } from 'kafkajs'
+import type { Locator, Route } from 'playwright-core'
 import { MUTATING_CALLS } from '../../../../src/addons/console/contract.ts'
 import { call, commit, send } from '../scene.ts'
 import type { Visitor } from '../visitor.ts'
 import { auditOnPhone, shows } from './audit.ts'
 import { AUTHORIZER, choose, chooseFile, drinkSchema, openConsole } from './console-setup.ts'
-import { doubleClick, loseNextResponse, submitsOnce, submitsOnceByKey } from './forms.ts'
+import {
+  actsOnce,
+  doubleClick,
+  formsActOnce,
+  loseNextResponse,
+  submitsOnce,
+  submitsOnceByKey,
+} from './forms.ts'
 import { showsRows } from './tables.ts'
 import type { Setting } from './tour.ts'
 
 /** Only scripts call `produce`, and `parseImport` changes nothing. */
 const WITHOUT_FORM = ['produce', 'parseImport']
+/** The calls that only add something, or that name exactly what they delete. They send no version. */
+const UNVERSIONED = ['createTopic', 'copyRecords', 'write', 'sendBack', 'createAcls', 'deleteAcl']
 /** The calls whose dialog shows their result. */
 const STAYS_OPEN = ['write', 'sendBack']
+
+const OUTDATED = 'an older version'
 
 /** Double-clicks a dialog's button, which must make the API call `name` once. */
 type Submit = (label: string, name: string) => Promise<void>
@@ -27,13 +39,17 @@ export async function formsTour(setting: Setting): Promise<void> {
     const button = dialog.getByRole('button', { name: label, exact: true })
     await button.waitFor()
     await auditOnPhone(visitor.page)
-    await submitsOnce(button, new RegExp(`/api/${name}$`))
+    await actsOnce(button)
+    const url = new RegExp(`/api/${name}$`)
+    if (!UNVERSIONED.includes(name)) await submitOutdated(button, url)
+    await submitsOnce(button, url)
     if (!STAYS_OPEN.includes(name)) await dialog.waitFor({ state: 'detached' })
     submitted.add(name)
   }
   setting.expectMissing('"orders-copy"')
   setting.expectMissing('"billing"')
   setting.expectStatus(409, 'registerSchema')
+  setting.expectStatus(409, OUTDATED)
   await writeRecords(visitor, submit)
   await saveInBrowser(visitor)
   await changeTopic(visitor, submit)
@@ -41,6 +57,22 @@ export async function formsTour(setting: Setting): Promise<void> {
   await changeAccess(visitor, submit)
   await registerSchemas(visitor, submit)
   assert.deepEqual(submitted, MUTATING_CALLS, 'Submit the form of each call in this tour')
+}
+
+/** Submits a form as if it had been opened before another change, which the server must reject. */
+async function submitOutdated(button: Locator, url: RegExp): Promise<void> {
+  const page = button.page()
+  let sent: { seen?: string } = {}
+  const outdate = (route: Route) => {
+    sent = route.request().postDataJSON()
+    return route.fallback({ postData: { ...sent, seen: OUTDATED } })
+  }
+  await page.route(url, outdate)
+  const [response] = await Promise.all([page.waitForResponse(url), button.click()])
+  await page.unroute(url, outdate)
+  assert.ok(sent.seen !== undefined, `The form of ${url} sends no version in \`seen\``)
+  assert.equal(response.status(), 409, `${url} accepts an outdated version`)
+  await shows(page.getByRole('dialog').getByRole('alert'), /has changed since this dialog/)
 }
 
 async function writeRecords(visitor: Visitor, submit: Submit): Promise<void> {
@@ -79,6 +111,7 @@ async function saveInBrowser(visitor: Visitor): Promise<void> {
   const dialog = page.getByRole('dialog')
   const submit = async (name: string) => {
     await auditOnPhone(page)
+    await formsActOnce(page)
     const button = dialog.getByRole('button', { name, exact: true })
     await doubleClick(button, () => dialog.waitFor({ state: 'detached' }))
     assert.doesNotMatch(page.url(), /record=/)
@@ -163,9 +196,11 @@ async function registerSchemas(visitor: Visitor, submit: Submit): Promise<void> 
   const dialog = page.getByRole('dialog')
   const schema = dialog.getByLabel(/^Schema/)
   await visitor.open('/schemas')
-  await visitor.button('New subject')
+  await Promise.all([page.waitForResponse(/subjects$/), visitor.button('New subject')])
   await dialog.getByLabel('Subject').fill('drinks-value')
   await schema.fill(drinkSchema('size'))
+  // A click beside an edited form does not close it.
+  await page.mouse.click(2, 2)
   await submit('Register', 'registerSchema')
   await page.getByRole('heading', { name: 'Schema ID 1' }).waitFor()
 

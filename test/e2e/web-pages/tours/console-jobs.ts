@@ -15,6 +15,8 @@ type Job = (visitor: Visitor, kafka: Kafka) => Promise<void>
 
 export const JOBS: readonly Job[] = [
   shortenRetention,
+  changeOutdatedSetting,
+  deleteRecreatedTopic,
   importAgain,
   importAmbiguousTable,
   filterFromOffset,
@@ -28,6 +30,8 @@ export const JOBS: readonly Job[] = [
 
 export async function jobsTour(setting: Setting): Promise<void> {
   const { visitor, kafka } = await openConsole(setting, ['--schema-registry-port=0'])
+  setting.expectStatus(409, '"shared"')
+  setting.expectMissing('"shared"')
   for (const job of JOBS) await job(visitor, kafka)
 }
 
@@ -36,6 +40,9 @@ async function shortenRetention(visitor: Visitor, kafka: Kafka): Promise<void> {
   await send(kafka, 'kept', numbered(1, 5000))
   await visitor.open('/topics/kept/settings?q=retention.ms')
   await visitor.button('Edit retention.ms')
+  await dialog.getByLabel('Value').fill('-0')
+  await visitor.button('Save')
+  await shows(dialog, /Up to 5,000 of 5,000 records will be deleted/)
   await dialog.getByLabel('Value').fill('3600')
   await dialog.getByText('3.6 seconds').waitFor()
   await doubleClick(dialog.getByRole('button', { name: 'Save' }), () =>
@@ -47,6 +54,36 @@ async function shortenRetention(visitor: Visitor, kafka: Kafka): Promise<void> {
   await dialog.waitFor({ state: 'detached' })
   const { settings } = await call(visitor, 'topic', { topic: 'kept' })
   assert.deepEqual(settings, { 'retention.ms': '3600' })
+}
+
+async function changeOutdatedSetting(visitor: Visitor, kafka: Kafka): Promise<void> {
+  const { page } = visitor
+  const dialog = page.getByRole('dialog')
+  await create(kafka, 'shared', 1)
+  await visitor.open('/topics/shared/settings?q=retention.ms')
+  await visitor.button('Edit retention.ms')
+  await call(visitor, 'changeSetting', { topic: 'shared', name: 'retention.ms', value: '7200000' })
+  await page.getByText('2 hours').waitFor()
+  await dialog.getByLabel('Value').fill('86400000')
+  await visitor.button('Save')
+  await shows(dialog.getByRole('alert'), /^The setting retention.ms has changed/)
+  const { settings } = await call(visitor, 'topic', { topic: 'shared' })
+  assert.deepEqual(settings, { 'retention.ms': '7200000' })
+}
+
+/** The page behind the dialog learns of the new topic, but the user has confirmed the old one. */
+async function deleteRecreatedTopic(visitor: Visitor, kafka: Kafka): Promise<void> {
+  const { page } = visitor
+  const dialog = page.getByRole('dialog')
+  await visitor.open('/topics/shared/groups')
+  await page.getByText('· 1 partition').waitFor()
+  await choose(visitor, 'Delete topic')
+  await dialog.getByRole('textbox').fill('shared')
+  await call(visitor, 'deleteTopic', { topic: 'shared' })
+  await create(kafka, 'shared', 2)
+  await page.getByText('· 2 partitions').waitFor()
+  await visitor.button('Delete topic')
+  await shows(dialog.getByRole('alert'), /^Topic shared has changed/)
 }
 
 async function importAgain(visitor: Visitor, kafka: Kafka): Promise<void> {

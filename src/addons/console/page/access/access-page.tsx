@@ -4,6 +4,7 @@ import type { Acl, UserInfo } from '../../contract.ts'
 import { AclDialog } from './acl-dialog.tsx'
 import { resourceText, wordOf } from './acl-form.ts'
 import { pathTo, withQuery } from '../routing.ts'
+import { userVersion } from '../../versions.ts'
 import { callApi } from '../api-client.ts'
 import { useCanChange } from '../cluster.ts'
 import { Confirm, Failure } from '../components/dialog.tsx'
@@ -210,7 +211,8 @@ function Users({ query }: { readonly query: URLSearchParams }) {
           text="This blocks new logins. The user’s open connections and ACLs are not affected."
           action="Delete user"
           onClose={done}
-          run={() => callApi('deleteUser', { user: dialog.user.user })}
+          version={userVersion(dialog.user.mechanisms)}
+          run={(seen) => callApi('deleteUser', { user: dialog.user.user, seen })}
         />
       ) : null}
     </>

@@ -1,6 +1,7 @@
 // The dialog for creating a SCRAM user or changing a user's password.
 import { useState } from 'preact/hooks'
 import type { Mechanism, UserInfo } from '../../contract.ts'
+import { userVersion } from '../../versions.ts'
 import { callApi } from '../api-client.ts'
 import { Dialog, Form, useAction } from '../components/dialog.tsx'
 import { TextField } from '../components/fields.tsx'
@@ -25,7 +26,8 @@ export function UserDialog({ of, others = [], onClose }: UserProps) {
           'list of users.',
       )
     }
-    await callApi('setPassword', { user, password, mechanisms })
+    const seen = userVersion(of?.mechanisms ?? [])
+    await callApi('setPassword', { user, password, mechanisms, seen })
     onClose()
   })
   const toggle = (name: Mechanism): void => {

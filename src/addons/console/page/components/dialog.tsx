@@ -1,5 +1,5 @@
-// Modal dialogs and forms. Escape or a click outside closes a dialog, and errors are shown inside
-// it.
+// Modal dialogs and forms. Escape closes a dialog, and so does a click outside unless the user has
+// edited its form. Errors are shown inside it.
 import type { ComponentChildren } from 'preact'
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { errorMessageOf } from '../api-client.ts'
@@ -15,14 +15,18 @@ interface DialogProps {
 export function Dialog({ title, onClose, children, isWide = false }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null)
   useEffect(() => element.current!.showModal(), [])
+  const isEdited = useRef(false)
   return (
     <dialog
       ref={element}
       class={isWide ? 'wide' : ''}
       aria-label={title}
       onClose={onClose}
+      onInput={({ target }) => {
+        isEdited.current ||= (target as Element).closest('form') !== null
+      }}
       onMouseDown={(event) => {
-        if (event.target === event.currentTarget) onClose()
+        if (event.target === event.currentTarget && !isEdited.current) onClose()
       }}
     >
       <div class="dialog">
@@ -46,14 +50,18 @@ interface ConfirmProps {
   readonly action: string
   /** The name that the user must type to confirm an irreversible action. */
   readonly name?: string
+  /** The current version of what the action changes. `run` gets the one that the user saw first. */
+  readonly version?: string | undefined
   readonly onClose: () => void
-  readonly run: () => Promise<unknown>
+  readonly run: (seen: string | undefined) => Promise<unknown>
 }
 
-export function Confirm({ title, text, warning, action, name, onClose, run }: ConfirmProps) {
+export function Confirm(props: ConfirmProps) {
+  const { title, text, warning, action, name, onClose, run } = props
+  const seen = useSeen(props.version)
   const [typed, setTyped] = useState('')
   const { isBusy, error, start } = useAction(async () => {
-    await run()
+    await run(seen)
     onClose()
   })
   const isReady = !isBusy && (name === undefined || typed === name)
@@ -135,6 +143,13 @@ export function Failure({ error }: { readonly error: string | undefined }) {
       {error}
     </p>
   )
+}
+
+/** Returns the version with which a dialog was opened, although the page behind it keeps polling. */
+export function useSeen(version: string | undefined): string | undefined {
+  const seen = useRef(version)
+  seen.current ??= version
+  return seen.current
 }
 
 export interface Action<Words extends readonly unknown[]> {

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks'
 import type { Setting, SettingLoss, SettingsOf } from '../../contract.ts'
 import { lossWarning } from '../../own-topics.ts'
+import { settingVersion } from '../../versions.ts'
 import { callApi } from '../api-client.ts'
 import { humanizeSetting, plural } from '../format.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
@@ -35,7 +36,7 @@ export function SettingDialog({ of, setting, onClose }: SettingDialogProps) {
     const change = { ...place, name, value: to }
     const losses = isConfirmed ? [] : await callApi('previewSetting', change)
     if (losses.length > 0) return setAsked({ to, losses, form })
-    await callApi('changeSetting', change)
+    await callApi('changeSetting', { ...change, seen: settingVersion(setting), seenOn: of })
     onClose()
   })
   return (

@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { Term } from '../../../ui/term.tsx'
 import type { GroupInfo, GroupMemberInfo, GroupOffset } from '../../contract.ts'
 import { navigate, pathTo, pathToOffset } from '../routing.ts'
+import { offsetsVersion } from '../../versions.ts'
 import { callApi } from '../api-client.ts'
 import { useCanChange } from '../cluster.ts'
 import { Confirm, Failure } from '../components/dialog.tsx'
@@ -78,8 +79,9 @@ export function GroupPage({ group }: { readonly group: string }) {
           text={DELETE_WARNING}
           action="Delete group"
           onClose={done}
-          run={async () => {
-            await callApi('deleteGroup', { group })
+          version={last && offsetsVersion(last.offsets)}
+          run={async (seen) => {
+            await callApi('deleteGroup', { group, seen })
             navigate(pathTo('groups'))
           }}
         />

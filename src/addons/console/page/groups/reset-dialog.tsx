@@ -2,6 +2,7 @@
 // commits exactly those offsets.
 import { useState } from 'preact/hooks'
 import type { GroupInfo, ResetPlan, ResetTarget } from '../../contract.ts'
+import { offsetsVersion } from '../../versions.ts'
 import { callApi } from '../api-client.ts'
 import { Dialog, Failure, useAction } from '../components/dialog.tsx'
 import { count, localTime, partitionNames, plural, ZONE_NAME } from '../format.ts'
@@ -77,7 +78,10 @@ export function ResetDialog({ group: facts, onClose }: ResetProps) {
       topic,
       offsets: Object.fromEntries(changes.map(({ partition, after }) => [partition, after])),
     }))
-    await callApi('reset', { group, topics })
+    const shown = planned.flatMap(({ topic, changes }) =>
+      changes.map(({ partition, before }) => ({ topic, partition, committed: before })),
+    )
+    await callApi('reset', { group, topics, seen: offsetsVersion(shown) })
     onClose()
   })
   const moved = planned.flatMap(({ topic, changes }) =>

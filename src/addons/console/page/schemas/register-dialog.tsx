@@ -1,6 +1,7 @@
 // The dialog for registering a schema, as a new subject or as the next version of one.
 import { useState } from 'preact/hooks'
 import type { NewSchema, VersionInfo } from '../../contract.ts'
+import { subjectVersion } from '../../versions.ts'
 import { callApi } from '../api-client.ts'
 import { useCanChange } from '../cluster.ts'
 import { Dialog, Failure, Form, useAction } from '../components/dialog.tsx'
@@ -73,8 +74,12 @@ function SchemaForm({
   })
   const set = (changes: Partial<NewSchema>): void => setSchema((now) => ({ ...now, ...changes }))
   const subject = of?.subject ?? schema.subject.trim()
+  const subjects = usePolled('subjects', 0, (signal) => callApi('subjects', {}, signal)).response
   const action = useAction(async () => {
-    const { version, isNew } = await callApi('registerSchema', { ...schema, subject })
+    const isListed = of === undefined && subjects?.includes(subject) !== false
+    // The form for a new subject shows only whether the subject exists.
+    const seen = isListed ? undefined : subjectVersion(of?.latest)
+    const { version, isNew } = await callApi('registerSchema', { ...schema, subject, seen })
     if (!isNew) {
       const where = version === null ? subject : `version ${version} of ${subject}`
       throw new Error(`Nothing was registered, because ${where} already has this schema.`)
@@ -86,7 +91,7 @@ function SchemaForm({
   const isReady = subject !== '' && schema.text.trim() !== ''
   return (
     <Form action={action} title="Register" isReady={isReady} onClose={onClose}>
-      {of === undefined ? <SubjectField value={schema.subject} set={set} /> : null}
+      {of === undefined ? <SubjectField value={schema.subject} {...{ subjects, set }} /> : null}
       <Choice
         label="Type"
         value={schema.type}
@@ -115,8 +120,11 @@ interface FieldProps<Value> {
   readonly set: (changes: Partial<NewSchema>) => void
 }
 
-function SubjectField({ value, set }: FieldProps<string>) {
-  const subjects = usePolled('subjects', 0, (signal) => callApi('subjects', {}, signal)).response
+function SubjectField({
+  value,
+  set,
+  subjects,
+}: FieldProps<string> & { readonly subjects: readonly string[] | undefined }) {
   const topics = usePolled('topics', 0, (signal) => callApi('topics', {}, signal)).response
   const offers = topics
     ?.filter(({ isInternal }) => !isInternal)

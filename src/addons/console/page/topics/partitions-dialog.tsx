@@ -1,8 +1,9 @@
 // The dialog for adding partitions to a topic.
 import { useState } from 'preact/hooks'
 import type { TopicInfo } from '../../contract.ts'
+import { topicVersion } from '../../versions.ts'
 import { callApi } from '../api-client.ts'
-import { Dialog, Form, useAction } from '../components/dialog.tsx'
+import { Dialog, Form, useAction, useSeen } from '../components/dialog.tsx'
 import { plural } from '../format.ts'
 
 interface PartitionsProps {
@@ -10,11 +11,13 @@ interface PartitionsProps {
   readonly onClose: () => void
 }
 
-export function PartitionsDialog({ topic: { name, partitions }, onClose }: PartitionsProps) {
+export function PartitionsDialog({ topic, onClose }: PartitionsProps) {
+  const { name, partitions } = topic
+  const seen = useSeen(topicVersion(topic))
   const [wanted, setWanted] = useState(`${partitions.length + 1}`)
   const more = Number(wanted) - partitions.length
   const action = useAction(async () => {
-    await callApi('addPartitions', { topic: name, partitions: Number(wanted) })
+    await callApi('addPartitions', { topic: name, partitions: Number(wanted), seen })
     onClose()
   })
   const title = more > 0 ? `Add ${plural(more, 'partition')}` : 'Add'

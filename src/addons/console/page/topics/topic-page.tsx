@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks'
 import type { Decoders, TopicInfo, FullRecord } from '../../contract.ts'
 import { lossWarning } from '../../own-topics.ts'
 import { navigate, pathTo } from '../routing.ts'
+import { topicVersion } from '../../versions.ts'
 import { callApi } from '../api-client.ts'
 import { useCanChange } from '../cluster.ts'
 import { useDecoders } from '../records/decoder-dialog.tsx'
@@ -156,6 +157,7 @@ function TopicDialogs(props: TopicDialogsProps) {
   const { topic, facts, query, decoders, doing: dialog, done, reload } = props
   const partitions = facts?.partitions.length ?? 1
   const isInternal = facts?.isInternal === true
+  const version = facts && topicVersion(facts)
   switch (dialog?.what) {
     case undefined:
       return null
@@ -182,7 +184,8 @@ function TopicDialogs(props: TopicDialogsProps) {
           text="This cannot be undone. The topic is kept, and its offsets are not reset."
           action="Delete all records"
           onClose={done}
-          run={() => callApi('emptyTopic', { topic }).finally(reload)}
+          version={version}
+          run={(seen) => callApi('emptyTopic', { topic, seen }).finally(reload)}
         />
       )
     case 'delete':
@@ -194,8 +197,9 @@ function TopicDialogs(props: TopicDialogsProps) {
           action="Delete topic"
           name={topic}
           onClose={done}
-          run={async () => {
-            await callApi('deleteTopic', { topic })
+          version={version}
+          run={async (seen) => {
+            await callApi('deleteTopic', { topic, seen })
             navigate(pathTo('topics'))
           }}
         />

@@ -3,6 +3,7 @@
 import { useState } from 'preact/hooks'
 import type { TransactionInfo, TransactionPartition } from '../../contract.ts'
 import { pathTo } from '../routing.ts'
+import { transactionVersion } from '../../versions.ts'
 import { callApi } from '../api-client.ts'
 import { useCanChange } from '../cluster.ts'
 import { Confirm, Failure } from '../components/dialog.tsx'
@@ -17,7 +18,7 @@ export function TransactionsPage() {
     callApi('transactions', {}, signal),
   )
   const { isComplete, notice } = useCoordinators('transactions')
-  const [aborted, setAborted] = useState<string>()
+  const [aborted, setAborted] = useState<TransactionInfo>()
   const canChange = useCanChange()
   return (
     <section class="page">
@@ -44,10 +45,7 @@ export function TransactionsPage() {
               <li key={one.transactionalId}>
                 <Transaction of={one} />
                 {canChange && one.state === 'Ongoing' ? (
-                  <button
-                    class="button danger small"
-                    onClick={() => setAborted(one.transactionalId)}
-                  >
+                  <button class="button danger small" onClick={() => setAborted(one)}>
                     Abort
                   </button>
                 ) : null}
@@ -58,7 +56,7 @@ export function TransactionsPage() {
       </div>
       {aborted === undefined ? null : (
         <Confirm
-          title={`Abort the transaction of ${aborted}`}
+          title={`Abort the transaction of ${aborted.transactionalId}`}
           text={
             'Consumers with read_committed will skip the records of this transaction. ' +
             'Its producer must be restarted.'
@@ -68,7 +66,10 @@ export function TransactionsPage() {
             setAborted(undefined)
             reload()
           }}
-          run={() => callApi('abortTransaction', { transactionalId: aborted })}
+          version={transactionVersion(aborted)}
+          run={(seen) =>
+            callApi('abortTransaction', { transactionalId: aborted.transactionalId, seen })
+          }
         />
       )}
     </section>
