@@ -131,7 +131,7 @@ async function inheritedValue(
   return defaultValue!
 }
 
-/** Reads the values as the broker does. An invalid value deletes nothing, because it is rejected. */
+/** Reads the values as the broker does. It rejects an invalid value, which deletes nothing. */
 function cleanupOf(configs: readonly Config[]): Cleanup {
   const valueOf = (key: CleanupKey): ConfigValue => {
     const text = configs.find(({ name }) => name === key)?.value ?? ''

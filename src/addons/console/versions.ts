@@ -1,6 +1,6 @@
-// The versions of the things that the console's forms change. A form sends the version with which it
-// was opened, and the server rejects the change if the current one differs. The page and the server
-// both compute them here.
+// The versions of the things that the console's forms change. A form sends the version with which
+// it was opened, and the server rejects the change if the current one differs. The page and the
+// server both compute them here.
 import type { GroupOffset, Setting, TransactionInfo, UserInfo } from './contract.ts'
 
 /** A topic's version is its ID, which changes when the topic is recreated. */

@@ -1,6 +1,6 @@
 // Lets Back and Forward return to the same place. For each entry of the browser's history, this
-// remembers how far the elements of the view were scrolled, and which sections were open. The router
-// calls it for every view, so a view needs no code for it.
+// remembers how far the elements of the view were scrolled, and which sections were open. The
+// router calls it for every view, so a view needs no code for it.
 
 interface Position {
   readonly top: number
@@ -41,7 +41,7 @@ export function watchPlaces(): void {
   addEventListener('scroll', releaseScrolled, { capture: true })
 }
 
-/** Call this when the browser has moved to another entry, while the page still shows the old one. */
+/** Call this after a move to another entry, while the page still shows the old one. */
 export function switchPlace(): void {
   const left = leave()
   enter(shownPath === location.pathname ? left : new Map())

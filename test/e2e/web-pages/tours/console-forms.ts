@@ -47,6 +47,7 @@ export async function formsTour(setting: Setting): Promise<void> {
     submitted.add(name)
   }
   setting.expectMissing('"orders-copy"')
+  setting.expectStatus(409, 'settings {"topic":"orders-copy"}')
   setting.expectMissing('"billing"')
   setting.expectStatus(409, 'registerSchema')
   setting.expectStatus(409, OUTDATED)

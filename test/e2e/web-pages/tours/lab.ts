@@ -196,7 +196,7 @@ async function useKeyboard(visitor: Visitor): Promise<void> {
   await page.click('[data-open="consumer"]')
   await page.press('[data-act="consume"]', 'Enter')
   await page.locator('[data-open="consumer"]:focus').waitFor()
-  await page.locator('.client .seen').first().waitFor({ state: 'attached' })
+  await page.locator('[data-open="seek consumer-1"]').waitFor()
   assert.equal(await page.locator('[data-act="start 2"]').count(), 1)
 }
 

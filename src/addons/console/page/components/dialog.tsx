@@ -145,7 +145,7 @@ export function Failure({ error }: { readonly error: string | undefined }) {
   )
 }
 
-/** Returns the version with which a dialog was opened, although the page behind it keeps polling. */
+/** Returns the version with which a dialog was opened, while the page keeps polling. */
 export function useSeen(version: string | undefined): string | undefined {
   const seen = useRef(version)
   seen.current ??= version

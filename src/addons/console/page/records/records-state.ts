@@ -275,7 +275,7 @@ class RecordsLoader {
       ...(place.at === 'offset' && { fromOffset: place.offset }),
     }
     const found: RecordRow[] = []
-    // A repeated search shows the earlier results until it is done, so that the list stays in place.
+    // A repeated search shows the earlier results until it is done, to keep the list in place.
     const earlier = this.#listState.rows
     try {
       await listen('search', request, this.#abort.signal, ({ rows, ...progress }) => {
