@@ -3,6 +3,7 @@
 const POLL_MS = 250
 const TIMEOUT_MS = 60_000
 const DOUBLE_PRESS_MS = 500
+const DOUBLE_TAP_PX = 40
 
 /**
  * Calls `act(fields, trail, id)` when the form is submitted. The form needs an <ol class="trail">,
@@ -41,24 +42,44 @@ export function onSubmit(form, act) {
 }
 
 /**
- * Makes a double click on any button of the page act once. The response often arrives before the
- * second click, which would then start a new action. The same holds for Enter in a field.
+ * Makes a double click, a double tap, and a doubled or held key press any button of the page once.
+ * The response often arrives before the second press, which would then start a new action. Every
+ * press ends in a click event, even Enter in a form's field, so that event is the one to cancel.
  */
-export function ignoreDoubleClicks() {
-  const ignoreRepeat = (event) => {
-    if (event.detail < 2 || !event.target.closest('button')) return
+export function ignoreRepeatedPresses() {
+  let last
+  let isRepeat = false
+
+  function onPress(event) {
+    // A held space bar clicks only when it is released.
+    if (event.repeat && event.key === ' ') return
+    isRepeat = event.repeat ? event.key === 'Enter' : isSecondPress(last, event)
+    last = event
+  }
+  function onClick(event) {
+    // A browser counts the clicks of a mouse in `detail`, but not always the taps of a finger.
+    const isIgnored = (isRepeat || event.detail > 1) && event.target.closest('button, [type=checkbox]')
+    isRepeat = false
+    if (!isIgnored) return
     event.preventDefault()
     event.stopPropagation()
   }
-  addEventListener('click', ignoreRepeat, { capture: true })
-
-  let lastEnterAt = -Infinity
-  addEventListener('keydown', (event) => {
-    if (event.key !== 'Enter' || !event.target.matches('input')) return
-    if (event.repeat || event.timeStamp - lastEnterAt < DOUBLE_PRESS_MS) event.preventDefault()
-    lastEnterAt = event.timeStamp
+  addEventListener('keydown', onPress, { capture: true })
+  addEventListener('pointerdown', onPress, { capture: true })
+  addEventListener('click', onClick, { capture: true })
+  // After new text, the next press is a new action.
+  addEventListener('input', ({ inputType }) => {
+    if (!inputType) return
+    last = undefined
+    isRepeat = false
   })
-  addEventListener('input', () => (lastEnterAt = -Infinity))
+}
+
+function isSecondPress(first, second) {
+  if (first?.type !== second.type || second.timeStamp - first.timeStamp > DOUBLE_PRESS_MS) return false
+  if (second.type === 'keydown') return first.key === second.key && ['Enter', ' '].includes(second.key)
+  const isTouch = [first, second].every(({ pointerType }) => pointerType !== 'mouse')
+  return isTouch && Math.hypot(second.x - first.x, second.y - first.y) < DOUBLE_TAP_PX
 }
 
 function trimmed([name, text]) {

@@ -6,7 +6,7 @@ import { FOREIGN_ORIGIN, isForeignAction } from './origin.ts'
 
 /** Node.js throws if some other headers, such as Trailer, do not fit the request. */
 const FORWARDED_HEADER =
-  /^(authorization|x-api-key|idempotency-key|content-(type|length)|transfer-encoding)$/
+  /^(authorization|x-api-key|idempotency-key|if-match|content-(type|length)|transfer-encoding)$/
 
 /** `service` is a URL. `onProblem` is called if the service does not respond in full. */
 export function proxyToApi(

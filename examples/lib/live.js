@@ -1,13 +1,16 @@
 // The browser's side of web.ts. It receives the application's state, and runs the page's header.
-import { ignoreDoubleClicks } from './actions.js'
+import { ignoreRepeatedPresses } from './actions.js'
 
-/** Calls `render` with each new state, unless the user has paused the page. */
+/**
+ * Calls `render` with each new state, unless the user has paused the page. Returns a function that
+ * resumes a paused page.
+ */
 export function onState(render) {
   const status = document.querySelector('#status')
   const pause = document.querySelector('#pause')
   const show = (text) => (status.textContent = status.dataset.state = text)
   let events
-  ignoreDoubleClicks()
+  ignoreRepeatedPresses()
 
   function connect() {
     events = new EventSource('/events')
@@ -27,12 +30,12 @@ export function onState(render) {
     pause.textContent = 'Resume'
   }
 
-  pause.addEventListener('click', () =>
-    events.readyState === events.CLOSED ? connect() : disconnect(),
-  )
+  const isPaused = () => events.readyState === events.CLOSED
+  pause.addEventListener('click', () => (isPaused() ? connect() : disconnect()))
   // A browser allows only six connections to a server, and counts the pages in its history.
   addEventListener('pageshow', connect)
   addEventListener('pagehide', disconnect)
+  return () => isPaused() && connect()
 }
 
 /** Returns a copy of a <template>, filled with `texts`. */

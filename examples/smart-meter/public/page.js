@@ -3,7 +3,7 @@ import { create, fill, onState } from '../../lib/live.js'
 
 const cards = new Map()
 
-onState(({ meters }) => {
+const resume = onState(({ meters }) => {
   const reporting = meters.filter(({ readings }) => readings.length > 0)
   document.querySelector('#waiting').hidden = reporting.length > 0
   // All cards use the same scales, so that they can be compared.
@@ -56,6 +56,8 @@ function drawRelay(card, isOn) {
 }
 
 async function sendCommand(card, meter, isOn) {
+  // A paused page would not show the meter's confirmation.
+  resume()
   fill(card, { relay: 'Waiting for the meter…' })
   const body = new URLSearchParams({ meter, state: isOn ? 'on' : 'off' })
   try {

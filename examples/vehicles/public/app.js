@@ -1,6 +1,6 @@
 // The page layout and navigation. Hiding features that a role cannot use is only a convenience, because the services
 // enforce the permissions.
-import { ignoreDoubleClicks } from '../../lib/actions.js'
+import { ignoreRepeatedPresses } from '../../lib/actions.js'
 import { carView } from './car.js'
 import { carsView } from './cars.js'
 import { make, showError } from './elements.js'
@@ -9,7 +9,7 @@ import { mapView } from './map.js'
 import { peopleView } from './people.js'
 import { api, redirectToLogin, settings } from './session.js'
 
-ignoreDoubleClicks()
+ignoreRepeatedPresses()
 addEventListener('unhandledrejection', ({ reason }) => showError(reason.message))
 document.getElementById('leave').addEventListener('click', () => {
   // The next user may not be allowed to see this car.
@@ -45,7 +45,9 @@ async function show() {
   document.querySelector('nav').replaceChildren(...links)
 
   showError('')
-  const context = { me, isAtLeast, show }
+  // A change that has failed may have left a wrong value in the view.
+  const showAfterError = ({ message }) => show().then(() => showError(message))
+  const context = { me, isAtLeast, show, showAfterError }
   const view = car ? carView(car, context) : VIEWS[current](context)
   const parts = await view.catch(({ message }) => {
     if (location.hash === hash) showError(message)

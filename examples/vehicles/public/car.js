@@ -1,6 +1,18 @@
 // The view of one car: its recent speed, its health, its trips and its alerts.
-import { card, clock, draw, field, follow, form, make, row, select, table } from './elements.js'
-import { api } from './session.js'
+import {
+  card,
+  clock,
+  draw,
+  field,
+  follow,
+  form,
+  make,
+  row,
+  select,
+  showError,
+  table,
+} from './elements.js'
+import { api, editorOf } from './session.js'
 
 const CHART = { seconds: 120, width: 600, height: 170 }
 const MAX_ROWS = 10
@@ -21,17 +33,10 @@ export async function carView(id, { isAtLeast }) {
     )
     alerts.replaceChildren(newest(['Time', 'Type', 'Speed'], histories[1], alertRow))
   }
-  async function change({ user, action }, trail, actionId) {
-    if (action === 'remove') {
-      if (!confirm(`Remove ${id}? Its limits are deleted, and its readings are refused.`)) return
-      removal.abort()
-      await api('DELETE', `/devices/${id}`, undefined, actionId)
-      trail.passed('devices', `A tombstone has deleted ${id}.`)
-      return trail.passed('devices-valid', 'The intake now refuses its readings.')
-    }
-    await api('PATCH', `/devices/${id}`, { user })
-    trail.passed('devices', `${id} belongs to ${user}.`)
-    trail.passed('devices-valid', `${user} sees nothing from before the car was theirs.`)
+  function stopFollowing() {
+    removal.abort()
+    // An update may have missed the device already.
+    showError('')
   }
 
   await follow(chart, update, removal.signal)
@@ -42,7 +47,7 @@ export async function carView(id, { isAtLeast }) {
       make('section', { className: 'card' }, title, chart),
       card('Health', ...describeHealth(opened)),
     ),
-    isAtLeast('support') && (await createDeviceForm(opened, change)),
+    isAtLeast('support') && (await createDeviceForm(opened, stopFollowing)),
     make(
       'div',
       { className: 'columns even' },
@@ -52,16 +57,46 @@ export async function carView(id, { isAtLeast }) {
   ]
 }
 
-async function createDeviceForm({ user }, change) {
+async function createDeviceForm(opened, onRemoved) {
+  const { id } = opened
   const users = select('user', (await api('GET', '/users')).map(({ name }) => name).toSorted())
-  users.value = user
-  const reassign = make('button', { className: 'primary' }, 'Reassign')
-  const remove = make(
-    'button',
-    { name: 'action', value: 'remove', className: 'bad' },
-    'Remove device',
-  )
-  return form('Device', null, change, row(field('User', users), reassign, remove))
+  let shown, edit
+  function load(device) {
+    shown = device
+    users.value = device.user
+    edit = editorOf(`/devices/${id}`, device)
+  }
+
+  async function reassign(user, trail, actionId) {
+    const isNewUser = user !== shown.user
+    load(await edit('PATCH', { user }, actionId))
+    if (!isNewUser) return trail.passed('devices', `${id} still belongs to ${user}.`)
+    trail.passed('devices', `${id} belongs to ${user}, and has the default limits.`)
+    trail.passed('devices-valid', `${user} sees nothing from before the car was theirs.`)
+  }
+  async function remove(trail, actionId) {
+    if (!confirm(`Remove ${id}? Its limits are deleted, and its readings are refused.`)) return
+    await edit('DELETE', undefined, actionId)
+    onRemoved()
+    trail.passed('devices', `A tombstone has deleted ${id}.`)
+    trail.passed('devices-valid', 'The intake now refuses its readings.')
+  }
+  async function change({ user, action }, trail, actionId) {
+    try {
+      await (action === 'remove' ? remove(trail, actionId) : reassign(user, trail, actionId))
+    } catch (error) {
+      if (error.status === 412) load(await api('GET', `/devices/${id}`))
+      throw error
+    }
+  }
+
+  load(opened)
+  const buttons = [
+    make('button', { className: 'primary' }, 'Reassign'),
+    make('button', { name: 'action', value: 'remove', className: 'bad' }, 'Remove device'),
+  ]
+  const hint = make('small', {}, 'Reassigning a car deletes its speed limit and geofence.')
+  return form('Device', null, change, row(field('User', users), ...buttons), hint)
 }
 
 function createChart(speeds, limit) {

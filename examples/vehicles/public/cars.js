@@ -1,22 +1,20 @@
 // The list of devices with each car's health.
 import { nextOilChange } from './car.js'
 import { card, field, form, input, make, row, select, showError, table } from './elements.js'
-import { api } from './session.js'
+import { api, editorOf } from './session.js'
 
 const HEADERS = ['Car', 'Active', 'Limit (km/h)', 'Maintenance']
 
-export async function carsView({ isAtLeast, show }) {
+export async function carsView({ isAtLeast, showAfterError }) {
   const [devices, users, accuracy] = await Promise.all(
     ['/devices', '/users', '/accuracy'].map((path) => api('GET', path)),
   )
 
-  function cellsOf({ id, model, user, isActive, speedLimit, health }) {
+  function cellsOf(device) {
+    const { id, model, user, isActive, speedLimit, health } = device
     const disabled = !isAtLeast('owner')
-    const change = (body) =>
-      api('PATCH', `/devices/${id}`, body).then(
-        () => showError(''),
-        ({ message }) => show().then(() => showError(message)),
-      )
+    const edit = editorOf(`/devices/${id}`, device)
+    const change = (body) => edit('PATCH', body).then(() => showError(''), showAfterError)
     const on = make('input', {
       type: 'checkbox',
       checked: isActive,

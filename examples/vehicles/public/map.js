@@ -1,7 +1,7 @@
 // The map with the cars that the user may see, a form for their limits, and their latest alerts.
 import { BLOCK, createCity, followPointer, rectangle, toPoint } from './city.js'
 import { button, card, clock, field, follow, form, input, make, row, select } from './elements.js'
-import { api } from './session.js'
+import { api, editorOf } from './session.js'
 
 export async function mapView({ isAtLeast }) {
   const devices = new Map((await api('GET', '/devices')).map((device) => [device.id, device]))
@@ -40,8 +40,9 @@ function createLimits(devices, city, map, mayChange) {
   const car = select('car', [...devices.keys()])
   const limit = input('speedLimit', { type: 'number', min: 10, max: 200, disabled: !mayChange })
   const hint = make('small')
-  /** The fields that the user has edited. Saving others would undo what someone else has saved. */
+  /** The fields that the user has edited. */
   let edits = {}
+  let edit
 
   function editGeofence(corners) {
     edits.geofence = corners
@@ -56,6 +57,7 @@ function createLimits(devices, city, map, mayChange) {
   }
   function choose(id) {
     edits = {}
+    edit = editorOf(`/devices/${id}`, devices.get(id))
     car.value = id
     limit.value = devices.get(id).speedLimit
     setGeofence(devices.get(id).geofence ?? null)
@@ -67,9 +69,14 @@ function createLimits(devices, city, map, mayChange) {
     const corner = (by) => toPoint(position).map((value) => value + by)
     editGeofence(rectangle(corner(-0.6 * BLOCK), corner(0.6 * BLOCK)))
   }
-  async function save({ car: id }, trail) {
+  async function save({ car: id }, trail, actionId) {
     const sent = JSON.stringify(edits)
-    const device = await api('PATCH', `/devices/${id}`, edits)
+    const device = await edit('PATCH', { ...edits }, actionId).catch(async (error) => {
+      if (error.status !== 412) throw error
+      devices.set(id, await api('GET', `/devices/${id}`))
+      if (car.value === id) choose(id)
+      throw error
+    })
     devices.set(id, device)
     if (car.value === id && JSON.stringify(edits) === sent) choose(id)
     await awaitAlert(device, map, trail)

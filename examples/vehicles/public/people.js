@@ -1,19 +1,21 @@
 // Shows the users as a tree, and a form for adding a user. The countries and states come from a service.
 import { card, field, form, input, make, option, row, select } from './elements.js'
-import { api } from './session.js'
+import { api, editorOf } from './session.js'
 
 const byName = (a, b) => a.name.localeCompare(b.name)
 
-export async function peopleView({ me, show }) {
+export async function peopleView({ me, show, showAfterError }) {
   const users = (await api('GET', '/users')).toSorted(byName)
 
-  function branch({ name, fullName, role, place, isActive }) {
+  function branch(user) {
+    const { name, fullName, role, place, isActive } = user
     const facts = make(
       'small',
       {},
       [name, role, place, !isActive && 'locked'].filter(Boolean).join(' · '),
     )
-    const onclick = () => api('PATCH', `/users/${name}`, { isActive: !isActive }).then(show)
+    const edit = editorOf(`/users/${name}`, user)
+    const onclick = () => edit('PATCH', { isActive: !isActive }).then(show, showAfterError)
     const lock =
       me.rolesBelow.includes(role) && make('button', { onclick }, isActive ? 'Lock' : 'Unlock')
     const below = users.filter(({ superior }) => superior === name)

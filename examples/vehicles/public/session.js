@@ -55,13 +55,32 @@ if (sessionStorage.token === undefined) await redirectToLogin()
  * Calls a service. If the request fails, the promise rejects with the service's error message. The
  * service performs a change only once for each `actionId`.
  */
-export async function api(method, path, body, actionId) {
+export async function api(method, path, body, actionId, version) {
   const headers = { authorization: `Bearer ${sessionStorage.token}` }
   if (actionId !== undefined) headers['idempotency-key'] = actionId
+  if (version !== undefined) headers['if-match'] = `"${version}"`
   try {
     return await request(method, `/api${path}`, body, headers)
   } catch (error) {
     if (error.status === 401) return redirectToLogin()
     throw error
+  }
+}
+
+/**
+ * Returns a function that changes or deletes the row at `path`, which the page shows in the given
+ * version. The service responds with 412 if someone else has changed the row since. The page's own
+ * changes wait for each other, because each needs the version that the last one has created.
+ */
+export function editorOf(path, { version }) {
+  let last = Promise.resolve()
+  return (method, body, actionId) => {
+    async function send() {
+      const row = await api(method, path, body, actionId, version)
+      version = row.version ?? version
+      return row
+    }
+    last = last.then(send, send)
+    return last
   }
 }

@@ -17,6 +17,8 @@ export interface ApiRequest<Caller> {
   id: string
   query: URLSearchParams
   body: Record<string, unknown>
+  /** The If-Match header, with the version of the row that the caller has seen. */
+  ifMatch?: string | undefined
 }
 
 /** Maps a route such as 'GET /devices/:id/trips' to the function that returns its response. */
@@ -36,10 +38,11 @@ export async function serveApi<Caller>(
     const [, kind, id, ...rest] = pathname.split('/')
     const pattern = [kind, ...(id === undefined ? [] : [':id']), ...rest].join('/')
     const route = routes[`${request.method} /${pattern}`]
+    const ifMatch = request.headers['if-match']
     let subject = 'anonymous'
     try {
       subject = await subjectOf(request)
-      const common = { caller: identify(subject), id: id ?? '', query }
+      const common = { caller: identify(subject), id: id ?? '', query, ifMatch }
       if (route === undefined) {
         throw new HttpError(404, `unknown route; expected one of ${Object.keys(routes).join(', ')}`)
       }

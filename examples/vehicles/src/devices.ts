@@ -1,6 +1,7 @@
 // The device management API. It serves each device's user, active state and limits, and the data
 // about its car. It writes only to `devices`. Other services write the other tables.
 import { checked, HttpError } from '../../lib/json-api.ts'
+import { requireVersion, withVersion } from '../../lib/versions.ts'
 import { type ApiRequest, type Routes, validate } from './api.ts'
 import { checkDevice, type Device } from './device.ts'
 import { log } from './log.ts'
@@ -84,6 +85,7 @@ function changeRoutes(tables: DeviceTables, recent: Recent, save: Save<Device>) 
       const { user = before.user } = body
       const isReassigned = user !== before.user
       requireRole(caller, isReassigned ? 'support' : 'owner')
+      requireVersion(id, before, request.ifMatch)
       // The previous user's geofence would reveal where that user lives.
       const base = isReassigned ? { ...before, ...DEFAULTS, since: nextSecond(id) } : before
       const { isActive = before.isActive, speedLimit = base.speedLimit } = body
@@ -96,14 +98,16 @@ function changeRoutes(tables: DeviceTables, recent: Recent, save: Save<Device>) 
         log.info(
           `${caller.name} set ${id} to ${isActive ? 'on' : 'off'}, ${device.speedLimit} km/h`,
         )
-      return device
+      return withVersion(device)
     },
 
     async 'DELETE /devices/:id'(request) {
-      const { id } = find(request, tables)
-      requireRole(request.caller, 'support')
+      const { caller, id } = request
+      const before = find(request, tables)
+      requireRole(caller, 'support')
+      requireVersion(id, before, request.ifMatch)
       await save([id, null])
-      log.info(`${request.caller.name} removed ${id}`)
+      log.info(`${caller.name} removed ${id}`)
       return { id }
     },
   } satisfies Routes
@@ -124,7 +128,8 @@ function find({ caller, id }: ApiRequest<User>, tables: DeviceTables): Device {
 
 function withHealth(device: Device, tables: DeviceTables) {
   const health = tables.health.get(device.id)
-  return { ...device, health, suggestions: health?.due.map((kind) => TEXTS[kind]) ?? [] }
+  const suggestions = health?.due.map((kind) => TEXTS[kind]) ?? []
+  return { ...withVersion(device), health, suggestions }
 }
 
 /** Leaves out what happened before the car came to its user. */

@@ -1,5 +1,6 @@
 // The user management API. Its database is the compacted topic `users`.
 import { HttpError } from '../../lib/json-api.ts'
+import { requireVersion, withVersion } from '../../lib/versions.ts'
 import { isName, isText, NAME_FORMAT, type Routes, validate } from './api.ts'
 import { clientToken } from './clients.ts'
 import { log } from './log.ts'
@@ -28,7 +29,9 @@ export function userRoutes(
   return {
     'GET /me': ({ caller }) => ({ ...caller, rolesBelow: rolesBelow(caller) }),
     'GET /users': ({ caller }) =>
-      valuesOf(users.all()).filter(({ name }) => sees(caller, name, users)),
+      valuesOf(users.all())
+        .filter(({ name }) => sees(caller, name, users))
+        .map(withVersion),
 
     async 'POST /users'({ caller, body: { name, fullName, role, place, password } }) {
       requireAbove(caller, role)
@@ -47,17 +50,18 @@ export function userRoutes(
     },
 
     // Users are locked instead of deleted, because a new user of that name would inherit the cars.
-    async 'PATCH /users/:id'({ caller, id, body: { isActive } }) {
+    async 'PATCH /users/:id'({ caller, id, ifMatch, body: { isActive } }) {
       const user = users.get(id)
       if (user === null || !sees(caller, id, users)) {
         throw new HttpError(404, `user ${id} not found`)
       }
       requireAbove(caller, user.role)
+      requireVersion(id, user, ifMatch)
       validate(typeof isActive === 'boolean', '"isActive" must be true or false')
       const changed = { ...user, isActive }
       await save([id, changed])
       log.info(`${caller.name} ${isActive ? 'unlocked' : 'locked'} ${id}`)
-      return changed
+      return withVersion(changed)
     },
   }
 }

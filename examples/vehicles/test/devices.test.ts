@@ -161,6 +161,24 @@ test("lets the owner set a driver's speed limit, but not the driver", async () =
   assert.equal(routes['GET /devices'](request(dan))[0]?.speedLimit, 30)
 })
 
+test('rejects a change or a removal that is based on an outdated version', async () => {
+  const { routes } = startService()
+  const [change, remove] = [routes['PATCH /devices/:id'], routes['DELETE /devices/:id']]
+  const read = () => routes['GET /devices/:id'](request(sam, 'dan-car'))
+  const basedOn = ({ version }: { version: string }, body = {}) => ({
+    ...request(sam, 'dan-car', body),
+    ifMatch: `"${version}"`,
+  })
+  const loaded = read()
+  const changed = await change(basedOn(loaded, { user: 'omar', speedLimit: 20 }))
+  for (const body of [{ user: 'dan' }, { speedLimit: 40 }]) {
+    await assert.rejects(change(basedOn(loaded, body)), { status: 412 })
+  }
+  await assert.rejects(remove(basedOn(loaded)), { status: 412 })
+  assert.deepEqual([read().user, read().speedLimit], ['omar', 20])
+  await remove(basedOn(changed))
+})
+
 test('marks a deactivated car on the map', async () => {
   const { routes } = startService()
   await routes['PATCH /devices/:id'](request(olga, 'dan-car', { isActive: false }))

@@ -16,10 +16,10 @@ import { isPassword } from './password.ts'
 const USER_TOKEN_SECONDS = 3600
 const CODE_LIFETIME_MS = 60_000
 const THEME = readFileSync(new URL('../../../lib/theme.css', import.meta.url), 'utf8')
-const FORM = readFileSync(new URL('form.html', import.meta.url), 'utf8').replace(
-  '/* theme.css */',
-  () => THEME,
-)
+const ACTIONS = readFileSync(new URL('../../../lib/actions.js', import.meta.url), 'utf8')
+const FORM = readFileSync(new URL('form.html', import.meta.url), 'utf8')
+  .replace('/* theme.css */', () => THEME)
+  .replace('/* actions.js */', () => ACTIONS)
 
 export interface ProviderOptions {
   issuer: string

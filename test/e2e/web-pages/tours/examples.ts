@@ -1,12 +1,14 @@
 // The tours of the examples' pages, as `samsa example run` serves them. They pass with and without
 // the optional servers Mosquitto and InfluxDB.
 import assert from 'node:assert/strict'
-import type { Locator, Page } from 'playwright-core'
+import type { APIResponse, Locator, Page } from 'playwright-core'
 import { pageState } from '../../../../examples/lib/checks.js'
+import { poll } from '../../../support/until.ts'
 import { openWallet, printedKey } from '../../package/systems/crypto.ts'
 import type { Run } from '../../package/systems/run.ts'
 import { logInOnPage } from '../../package/systems/vehicles.ts'
-import { auditFully, auditStyles, shows } from './audit.ts'
+import { auditFully, auditStyles, shows, WAIT_MS } from './audit.ts'
+import { buttonsActOnce, watchVersions } from './example-forms.ts'
 import { doubleClick, loseNextResponse, submitsOnce, submitsOnceByKey } from './forms.ts'
 import { readTable, showsRows } from './tables.ts'
 import type { Setting, Tour } from './tour.ts'
@@ -17,21 +19,21 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
   vehicles: exampleTour('vehicles', async (page, run, expectStatus) => {
     const main = page.getByRole('main')
     await page.getByLabel('User name').waitFor()
-    await auditFully(page)
+    await auditView(page)
     await page.getByLabel('User name').fill('sam')
     await page.getByLabel('Password').fill(await run.printed(/Password +(\S+)\s/))
     await clickTwiceBeforeResponse(button(page, 'Log in'))
     await shows(main, /Cars: [1-9]\d*\./)
     await page.locator('.map .car').first().waitFor()
     await auditStyles(page, 'examples/vehicles/public', 'examples/lib')
-    await auditFully(page)
+    await auditView(page)
 
     await page.getByRole('link', { name: 'Cars', exact: true }).click()
     await page.getByLabel('Device', { exact: true }).fill('car-51')
     await page.getByLabel('Model').fill('Beetle')
     await retryAfterLostResponse(button(page, 'Register'), /api\/devices$/)
     await showsRows(page.getByRole('table'), { Car: /^car-51 Beetle/ })
-    await auditFully(page)
+    await auditView(page)
     await page.getByRole('link', { name: 'car-01' }).click()
     await shows(main, /^car-01 · .* km\/h .*Oil life .*Suggestions \S.*Trips of car-01 .*Alerts/)
     await showsRows(page.getByRole('table').first(), {
@@ -41,7 +43,7 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
       'Top speed': / km\/h$/,
     })
     await page.locator('.chart .speeds[d*=L]').waitFor({ state: 'attached' })
-    await auditFully(page)
+    await auditView(page)
     await page.getByRole('link', { name: 'People' }).click()
     await shows(main, /olga · owner.*Add a user/)
     await page.getByLabel('User name').fill('otto')
@@ -51,20 +53,20 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     const otto = page.getByRole('listitem').filter({ hasText: /^Otto/ })
     await submitsOnce(otto.getByRole('button', { name: 'Lock' }), /api\/users\/otto$/)
     await shows(otto, /otto · owner .* locked/)
-    await auditFully(page)
+    await auditView(page)
     await page.getByRole('link', { name: 'Logs' }).click()
     await shows(main, /^Log search is off/)
     // The view of a car may be polling while its device is removed.
     for (const car of ['car-04', 'car-51']) expectStatus(404, `/api/devices/${car}`)
+    expectStatus(412, '/api/devices/')
     await manageDevices(page)
     await page.getByRole('button', { name: 'Log out' }).click()
     await logInOnPage(page, 'olga', await run.printed(/Password +(\S+)\s/))
+    await stepOutdatedLimit(page)
     await setLimits(page)
     await page.evaluate(`location.hash = 'Cars/car-04'`)
     await shows(page.getByRole('alert'), /device car-04 not found/)
-    const headers = { authorization: `Bearer ${await page.evaluate('sessionStorage.token')}` }
-    const change = { method: 'PATCH', headers, body: '{"speedLimit":10}' }
-    assert.equal((await fetch(new URL('/api/devices/car-04', page.url()), change)).status, 404)
+    assert.equal((await callDevice(page, 'car-04', { speedLimit: 10 })).status(), 404)
   }),
 
   crypto: liveTour('crypto', async (page, run, expectStatus) => {
@@ -122,6 +124,10 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     const name = 'Water heater of meter 90296858'
     await submitsOnce(page.getByRole('switch', { name, checked: false }), /relay$/)
     await page.getByRole('switch', { name, checked: true }).waitFor()
+    // A paused page would never show the meter's confirmation.
+    await button(page, 'Pause').click()
+    await page.getByRole('switch', { name }).click()
+    await page.getByRole('switch', { name, checked: false }).waitFor()
     await shows(page.locator('.quarters').first(), /\d\d:\d\d \d\.\d+/)
   }),
 
@@ -145,9 +151,16 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
 async function manageDevices(page: Page): Promise<void> {
   await page.evaluate(`location.hash = 'Cars/car-05'`)
   await page.getByText('Trips of car-05').waitFor()
-  await page.getByRole('combobox', { name: 'User' }).selectOption('dan')
+  const user = page.getByRole('combobox', { name: 'User' })
+  await shows(page.getByRole('form', { name: 'Device' }), /deletes its speed limit and geofence/)
+  await callDevice(page, 'car-05', { user: 'olga', speedLimit: 20 })
+  await button(page, 'Reassign').click()
+  await shows(page.locator('.trail'), /^car-05 was changed elsewhere/)
+  const kept = await (await callDevice(page, 'car-05')).json()
+  assert.deepEqual([kept.user, kept.speedLimit, await user.inputValue()], ['olga', 20, 'olga'])
+  await user.selectOption('dan')
   await retryAfterLostResponse(button(page, 'Reassign'), /car-05$/)
-  await shows(page.locator('.trail'), /^devices car-05 belongs to dan\. devices-valid/)
+  await shows(page.locator('.trail'), /^devices car-05 belongs to dan, .* devices-valid/)
   await page.evaluate(`location.hash = 'Cars/car-51'`)
   await page.getByText('Trips of car-51').waitFor()
   // The first question is declined, and the second is accepted.
@@ -157,6 +170,31 @@ async function manageDevices(page: Page): Promise<void> {
   await shows(page.locator('.trail'), /^devices A tombstone has deleted car-51/)
 }
 
+async function stepOutdatedLimit(page: Page): Promise<void> {
+  await page.getByRole('link', { name: 'Cars', exact: true }).click()
+  const limit = page.getByLabel('Speed limit of car-02')
+  const stored = async () => (await (await callDevice(page, 'car-02')).json()).speedLimit
+  await limit.waitFor()
+  await callDevice(page, 'car-02', { speedLimit: 20 })
+  await limit.press('ArrowDown')
+  await shows(page.getByRole('alert'), /^car-02 was changed elsewhere/)
+  assert.deepEqual([await stored(), await limit.inputValue()], [20, '20'])
+
+  // The page's own steps do not outdate each other, even before the first has a response.
+  const { promise: stepped, resolve } = Promise.withResolvers<void>()
+  await page.route(/car-02$/, (route) => stepped.then(() => route.fallback()))
+  for (let step = 0; step < 3; step++) await limit.press('ArrowUp')
+  resolve()
+  assert.equal(await poll(WAIT_MS, stored, (value) => value === 50), 50)
+}
+
+/** Reads or changes a device as another tab of the same user would. */
+async function callDevice(page: Page, id: string, change?: object): Promise<APIResponse> {
+  const headers = { authorization: `Bearer ${await page.evaluate('sessionStorage.token')}` }
+  const url = new URL(`/api/devices/${id}`, page.url()).href
+  return page.request.fetch(url, { headers, method: change ? 'PATCH' : 'GET', data: change })
+}
+
 async function setLimits(page: Page): Promise<void> {
   await page.getByRole('link', { name: 'Map' }).click()
   const cars = page.getByRole('combobox', { name: 'Car' })
@@ -164,27 +202,29 @@ async function setLimits(page: Page): Promise<void> {
   // A parked car sends nothing for a minute.
   const moving = await page.locator('.car:not(.parked)').first().getAttribute('data-car')
   await cars.selectOption(moving!)
-  // Someone else sets the speed limit while this page is open.
-  const changeElsewhere = async (change: object) => {
-    const headers = { authorization: `Bearer ${await page.evaluate('sessionStorage.token')}` }
-    const url = new URL(`/api/devices/${moving}`, page.url()).href
-    assert.ok((await page.request.patch(url, { headers, data: change })).ok())
+  const trail = page.locator('.trail')
+  // The rejected form then shows the current limits.
+  const saveAfterChangeElsewhere = async (change: object) => {
+    assert.ok((await callDevice(page, moving!, change)).ok())
+    await page.getByLabel('Speed limit').fill('40')
+    await button(page, 'Save limits').click()
+    await shows(trail, /^car-\d+ was changed elsewhere/)
+    assert.equal(await page.getByLabel('Speed limit').inputValue(), '200')
   }
-  await changeElsewhere({ speedLimit: 200 })
+  await saveAfterChangeElsewhere({ speedLimit: 200 })
   // This rectangle is inside one block, so the car is always outside it.
   const block = (await page.locator('.block').first().boundingBox())!
   await page.mouse.move(block.x + block.width * 0.25, block.y + block.height * 0.25)
   await page.mouse.down()
   await page.mouse.move(block.x + block.width * 0.75, block.y + block.height * 0.75)
   await page.mouse.up()
-  await submitsOnce(button(page, 'Save limits'), /api\/devices/)
-  const trail = page.locator('.trail')
+  await retryAfterLostResponse(button(page, 'Save limits'), /api\/devices/)
   await shows(trail, /^devices 200 km\/h, in its own geofence\. readings .* alert-history/)
   await shows(page.locator('.alerts'), new RegExp(`left the area ${moving}`))
-  await auditFully(page)
+  await auditView(page)
 
   // Neither a stray click nor saving a speed limit brings a geofence back.
-  await changeElsewhere({ geofence: null })
+  await saveAfterChangeElsewhere({ geofence: null })
   await page.locator('.block').first().dispatchEvent('pointerdown', { pointerType: 'mouse' })
   await page.locator('.block').first().dispatchEvent('pointerup', { pointerType: 'mouse' })
   await page.locator('.block').last().hover({ force: true })
@@ -215,7 +255,7 @@ async function useWallets(page: Page, run: Run): Promise<void> {
   await shows(form('Wallet'), /BTC 70 .*BTC\/USD fell below 1,000,000/)
   const state = JSON.stringify(await pageState(new URL(page.url()).origin))
   for (const text of [await page.content(), state]) assert.ok(!text.includes(ann.slice(4)))
-  await auditFully(page)
+  await auditView(page)
 
   // The sender is always the owner of the key, and another website cannot use the page's API.
   const body = JSON.stringify({ id: 'theft', from: 'admin', to: 'ann', coin: 'BTC', amount: 30 })
@@ -249,7 +289,9 @@ function exampleTour(command: string, use: Use): Tour {
   return async ({ start, visit, expectStatus }) => {
     const run = await (await start('example', 'run', ...command.split(' '))).ready()
     const { page } = await visit(await run.printed(/Open +(\S+)\s/))
+    const violations = await watchVersions(page)
     await use(page, run, expectStatus)
+    assert.deepEqual(violations, [])
     assert.doesNotMatch(run.output(), /\b(undefined|NaN)\b|exited with/)
   }
 }
@@ -258,11 +300,17 @@ function liveTour(command: string, use: Use): Tour {
   const [name] = command.split(' ')
   return exampleTour(command, async (page, run, expectStatus) => {
     await page.getByText('Live', { exact: true }).waitFor()
+    await buttonsActOnce(page)
     await use(page, run, expectStatus)
     await auditStyles(page, `examples/${name}/public`, 'examples/lib')
-    await auditFully(page)
+    await auditView(page)
     await useLiveHeader(page)
   })
+}
+
+async function auditView(page: Page): Promise<void> {
+  await auditFully(page)
+  await buttonsActOnce(page)
 }
 
 function button(page: Page, name: string): Locator {
