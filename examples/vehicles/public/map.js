@@ -70,6 +70,8 @@ function createLimits(devices, city, map, mayChange) {
     editGeofence(rectangle(corner(-0.6 * BLOCK), corner(0.6 * BLOCK)))
   }
   async function save({ car: id }, trail, actionId) {
+    // The alert may be faster than the response.
+    const saved = Math.floor(Date.now() / 1000)
     const sent = JSON.stringify(edits)
     const device = await edit('PATCH', { ...edits }, actionId).catch(async (error) => {
       if (error.status !== 412) throw error
@@ -79,7 +81,7 @@ function createLimits(devices, city, map, mayChange) {
     })
     devices.set(id, device)
     if (car.value === id && JSON.stringify(edits) === sent) choose(id)
-    await awaitAlert(device, map, trail)
+    await awaitAlert(device, saved, map, trail)
   }
 
   car.addEventListener('change', () => choose(car.value))
@@ -100,8 +102,7 @@ function createLimits(devices, city, map, mayChange) {
   return form('Limits', null, save, ...fields, make('small', {}, 'Only an owner can change them.'))
 }
 
-async function awaitAlert({ id, speedLimit, geofence }, map, trail) {
-  const saved = Math.floor(Date.now() / 1000)
+async function awaitAlert({ id, speedLimit, geofence }, saved, map, trail) {
   trail.passed('devices', `${speedLimit} km/h, in ${geofence ? 'its own geofence' : 'the city'}.`)
   const isCaused = ({ car, kind, time }) =>
     car === id && time >= saved && ['speeding', 'left the area'].includes(kind)

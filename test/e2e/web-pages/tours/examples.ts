@@ -218,7 +218,7 @@ async function setLimits(page: Page): Promise<void> {
   await page.mouse.down()
   await page.mouse.move(block.x + block.width * 0.75, block.y + block.height * 0.75)
   await page.mouse.up()
-  await retryAfterLostResponse(button(page, 'Save limits'), /api\/devices/)
+  await submitsOnce(button(page, 'Save limits'), /api\/devices/)
   await shows(trail, /^devices 200 km\/h, in its own geofence\. readings .* alert-history/)
   await shows(page.locator('.alerts'), new RegExp(`left the area ${moving}`))
   await auditView(page)
@@ -229,7 +229,7 @@ async function setLimits(page: Page): Promise<void> {
   await page.locator('.block').first().dispatchEvent('pointerup', { pointerType: 'mouse' })
   await page.locator('.block').last().hover({ force: true })
   await page.getByLabel('Speed limit').fill('190')
-  await button(page, 'Save limits').click()
+  await retryAfterLostResponse(button(page, 'Save limits'), /api\/devices/)
   await shows(trail, /^devices 190 km\/h, in the city\./)
 }
 
