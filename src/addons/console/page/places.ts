@@ -38,7 +38,7 @@ export function watchPlaces(): void {
   new MutationObserver(applyHeld).observe(document.body, changes)
   for (const type of INPUTS)
     addEventListener(type, releaseVisible, { capture: true, passive: true })
-  addEventListener('scroll', releaseScrolled, { capture: true })
+  addEventListener('scroll', ({ target }) => releaseIfScrolled(target), { capture: true })
 }
 
 /** Call this after a move to another entry, while the page still shows the old one. */
@@ -100,6 +100,8 @@ function currentEntry(): string {
 }
 
 function measure(): Place {
+  // A scroll event comes a frame later.
+  for (const key of held.keys()) releaseIfScrolled(elementAt(key))
   const place = hiddenPart(places.get(shownEntry) ?? new Map())
   for (const element of document.querySelectorAll('main :not(dialog, dialog *)')) {
     if (hasPosition(element)) place.set(keyOf(element), positionOf(element))
@@ -150,8 +152,8 @@ function releaseVisible(): void {
 }
 
 /** A screen reader or the browser's text search scrolls without an input event. */
-function releaseScrolled({ target }: Event): void {
-  if (held.size === 0 || !(target instanceof Element)) return
+function releaseIfScrolled(target: EventTarget | null | undefined): void {
+  if (held.size === 0 || !(target instanceof Element) || !target.checkVisibility()) return
   const own = applied.get(target)
   if (own !== undefined && (own.top !== target.scrollTop || own.left !== target.scrollLeft))
     held.delete(keyOf(target))
