@@ -614,6 +614,8 @@ export class Launcher {
     return openConsole(this.#context, requested, {
       config,
       commandConfig,
+      // A secured registry needs the user's own login.
+      registry: isSecured ? undefined : this.#options.registry?.url,
       token: this.#token?.text,
       addresses: nodeIds(this.#plan).map((id) => clientAddress(this.#plan, id)),
       queryNodes: (query) => {

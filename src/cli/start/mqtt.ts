@@ -68,7 +68,9 @@ export async function takeMqttPort(
   const guard =
     listener && mqttGuard(listener, { context, config, rejected, parts: () => own.parts() })
   const network = await context.network()
-  const accepting = deferred<Accept>()
+  const accepting = Promise.withResolvers<Accept>()
+  // Avoid an unhandled rejection if nothing awaits the promise.
+  accepting.promise.catch(() => undefined)
   const waiting = pendingConnectionQueue(accepting.promise, config, context)
   const tls = guard?.tls && { ...guard.tls, patienceMs: config.get('samsa.login.timeout.ms') }
   const listening = await listenOn(sharedPorts(network, waiting), address, tls)
@@ -180,22 +182,4 @@ async function listenOn(
       : 'Pass an address of this machine to --mqtt-host, or 0.0.0.0 for all of them'
     throw new StartFailure(`MQTT port ${address.port} ${problem}. ${advice}.`, EXIT_FAILURE, error)
   }
-}
-
-interface Deferred<Value> {
-  readonly promise: Promise<Value>
-  readonly resolve: (value: Value) => void
-  readonly reject: (error: Error) => void
-}
-
-function deferred<Value>(): Deferred<Value> {
-  let resolve!: Deferred<Value>['resolve']
-  let reject!: Deferred<Value>['reject']
-  const promise = new Promise<Value>((fulfil, rejectRequest) => {
-    resolve = fulfil
-    reject = rejectRequest
-  })
-  // Avoid an unhandled rejection if nothing awaits the promise.
-  promise.catch(() => undefined)
-  return { promise, resolve, reject }
 }

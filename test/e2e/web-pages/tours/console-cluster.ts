@@ -39,17 +39,10 @@ const DECODED = /9007199254740993.*"Zoë".*"CASH".*12\.50?\b.*"tea"/
 export async function clusterTour({ start, visit, scratch }: Setting): Promise<void> {
   const port = await freePorts(CLUSTER_PORTS)
   const directory = `--data-dir=${path.join(scratch, 'console-cluster')}`
-  const ports = [`--port=${port}`, '--no-console', '--schema-registry-port=0']
+  const ports = [`--port=${port}`, '--console-port=0', '--schema-registry-port=0']
   const run = await start('cluster', 'start', directory, ...ports)
   const registry = await run.printed(/Schema registry: (http:\S+)\s/)
-  const server = await start(
-    'console',
-    '-b',
-    `localhost:${port}`,
-    '--port=0',
-    `--schema-registry=${registry}`,
-  )
-  const visitor = await visit(await server.printed(/(http:\/\/localhost:\d+)\s/))
+  const visitor = await visit(await run.printed(/[Cc]onsole\b.*(http:\/\/localhost:\d+)/))
   const { page } = visitor
   await createTopic(visitor)
   for (const [subject, schema] of Object.entries(SCHEMAS))
