@@ -21,7 +21,7 @@ function openChunks(file, isReadAtOnce = false) {
   const content = isReadAtOnce ? readFileSync(file) : undefined
   const descriptor = content ?? openSync(file, 'r')
   const close = () => content ?? closeSync(descriptor)
-  const read = ({ position, length }, allocate = Buffer.allocUnsafe) => {
+  const read = ({ position, length }, allocate = (size) => Buffer.allocUnsafe(size)) => {
     if (content !== undefined) return content.subarray(position, position + length)
     const bytes = allocate(length)
     let end = 0

@@ -75,7 +75,6 @@ function canSkipLookup(
   server: Server,
 ): server is Server & { _listen2(address: string, port: number, family: 6): void } {
   const { versions } = process
-  if ('bun' in versions || 'deno' in versions) return false
-  if (process.getBuiltinModule('node:cluster').isWorker) return false
+  if ('bun' in versions || 'deno' in versions || process.send !== undefined) return false
   return '_listen2' in server && typeof server['_listen2'] === 'function'
 }
