@@ -299,12 +299,13 @@ async function printRecords(
   const from = isStartingPoint(start)
     ? start
     : await findStartOffsets(context, client, { ...selected, committed, signal })
+  const isKnown = range !== undefined && range.topicId === (await client.topic(topic)).topicId
   const batches = read(client, topic, {
     codecs: new Codecs(),
     asViews: true,
     byTime: true,
     from,
-    ...range,
+    ...(isKnown && range.options),
     follow,
     ...(follow && { onRetriableError: (error) => reportOutage(context, topic, error) }),
     signal,
