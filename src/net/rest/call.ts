@@ -19,8 +19,16 @@ export interface RestCall {
   readonly timeoutMs: number
   /** Closes the connection and rejects the call. */
   readonly signal?: AbortSignal | undefined
-  /** Without this, the request has a connection of its own. */
+  /**
+   * Without this, the request has a connection of its own. With it, the request must be safe to
+   * repeat, because a server may close an idle connection at any time (RFC 9112, 9.5).
+   */
   readonly idle?: IdleConnections | undefined
+}
+
+interface Host {
+  readonly network: Network
+  readonly clock: Clock
 }
 
 export type CallResponse = Required<RestResponse> & { readonly location?: string | undefined }
@@ -30,15 +38,29 @@ const MAX_RESPONSE_BYTES = 64 * 1024 * 1024
 /**
  * Resolves with the response, whatever its status. Rejects if no complete response arrives in time.
  */
-export function callRest(
-  { network, clock }: { readonly network: Network; readonly clock: Clock },
-  call: RestCall,
-): Promise<CallResponse> {
+export async function callRest(host: Host, call: RestCall): Promise<CallResponse> {
+  const deadline = host.clock.monotonic() + call.timeoutMs
   const reused = call.idle?.take()
+  if (reused === undefined) return callOnce(host, call, deadline)
+  const { bytesRead } = reused
+  try {
+    return await callOnce(host, call, deadline, reused)
+  } catch (error) {
+    if (reused.bytesRead > bytesRead || host.clock.monotonic() >= deadline) throw error
+    return callOnce(host, call, deadline)
+  }
+}
+
+function callOnce(
+  { network, clock }: Host,
+  call: RestCall,
+  deadline: number,
+  reused?: SocketStream,
+): Promise<CallResponse> {
   const stream = reused ?? new SocketStream()
   let isFree = false
   stream.removeAllListeners('error').once('free', () => (isFree = true))
-  const alarm = clock.at(clock.monotonic() + call.timeoutMs, () => {
+  const alarm = clock.at(deadline, () => {
     stream.destroy(new Error(`no response within ${call.timeoutMs} ms`))
   })
   const abort = (): void => void stream.destroy(new Error('the request was aborted'))

@@ -1,5 +1,5 @@
 // Keeps an HTTP connection for a request that follows at once. That saves a lookup and a handshake
-// for each of many subjects, and leaves nothing that must be closed or could go stale.
+// for each of many subjects, and leaves nothing that must be closed.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { SocketStream } from './socket-stream.ts'
 

@@ -582,6 +582,7 @@ export class RegistryClient {
     } = this.#options
     const isSecure = url.protocol === 'https:'
     const user = login ? `${login.username}:${login.password}` : credentialsOf(url)
+    const idle = getOrCreate(this.#idle, url, () => new IdleConnections(this.#options.clock))
     const response = await send({
       to: {
         host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
@@ -600,7 +601,8 @@ export class RegistryClient {
       },
       body: body && JSON.stringify(body),
       timeoutMs,
-      idle: getOrCreate(this.#idle, url, () => new IdleConnections(this.#options.clock)),
+      // Repeating a deletion could delete a second "latest" version.
+      idle: method === 'DELETE' ? undefined : idle,
     }).catch((error: Error) => {
       const why = describeConnectionError(error)
       throw new RegistryError(`Cannot reach the schema registry at ${url.origin}: ${why}`, 0)
