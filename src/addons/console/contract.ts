@@ -563,6 +563,8 @@ export interface SettingChange extends SettingsOf {
 export interface SeenSettingChange extends SettingChange, Seen {
   /** The settings that the user saw. A change for all nodes is made on the page of one node. */
   readonly seenOn?: SettingsOf
+  /** The version of the topic, because a recreated one may have the same settings. */
+  readonly seenTopic?: string | undefined
 }
 
 /** Existing records that a change of a setting would delete. */

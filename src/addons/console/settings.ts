@@ -6,6 +6,7 @@ import { topicKeys } from '../../config/keys/topic.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { SeenSettingChange, Setting, SettingsOf, SettingSource, TopicKey } from './contract.ts'
 import { kafkaFailure, requireSeen } from './errors.ts'
+import { requireSeenTopic } from './topics.ts'
 import { settingVersion } from './versions.ts'
 
 /** Maps Kafka's ConfigSource IDs to the sources that the page shows. */
@@ -59,13 +60,14 @@ function htmlToText(html: string): string {
 
 export async function changeSetting(
   session: ClusterSession,
-  { name, value, seen, seenOn, ...of }: SeenSettingChange,
+  { name, value, seen, seenOn, seenTopic, ...of }: SeenSettingChange,
 ): Promise<void> {
   await requireSeen(`The setting ${name}`, seen, async () => {
     const all = await settingsOf(session, seenOn ?? of)
     return settingVersion(all.find((setting) => setting.name === name))
   })
   const client = await session.client()
+  if (of.topic !== undefined) await requireSeenTopic(client, of.topic, seenTopic)
   const { errorCode, errorMessage } = await alterConfigs(client, resourceOf(of), [{ name, value }])
   if (errorCode !== errors.NONE)
     throw kafkaFailure(`Could not change ${name}`, errorCode, errorMessage)

@@ -182,7 +182,11 @@ export async function addPartitions(
   await waitForLeaders(client, name, partitions)
 }
 
-function requireSeenTopic(client: Client, name: string, seen: string | undefined): Promise<void> {
+export function requireSeenTopic(
+  client: Client,
+  name: string,
+  seen: string | undefined,
+): Promise<void> {
   return requireSeen(`Topic ${name}`, seen, async () => {
     const { errorCode, topicId } = (await liveMetadata(client, [name])).topics[0]!
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `Topic ${name}`)

@@ -9,7 +9,7 @@ export function topicVersion({ id }: { readonly id: string }): string {
 }
 
 export function settingVersion(setting: Setting | undefined): string {
-  return JSON.stringify([setting?.source, setting?.value])
+  return JSON.stringify([setting?.source, setting?.value, setting?.inherited])
 }
 
 export function offsetsVersion(

@@ -108,3 +108,34 @@ test('a new user does not replace another, and a new password does not bring a u
   await harness.sendRequest('deleteUser', { user: 'ann', seen: userVersion(mechanisms) })
   await expect(set(userVersion(mechanisms))).rejects.toThrow(CHANGED)
 })
+
+test('a setting is not reset to an inherited value that has changed', async () => {
+  const harness = await start()
+  const own = { topic: 't', name: 'retention.ms' }
+  await harness.sendRequest('changeSetting', { ...own, value: '7200000' })
+  const old = await retentionVersion(harness)
+  await harness.sendRequest('changeSetting', { name: 'log.retention.ms', value: '3600000' })
+  const reset = (seen: string) =>
+    harness.sendRequest('changeSetting', { ...own, value: null, seen })
+  await expect(reset(old)).rejects.toThrow(CHANGED)
+  await reset(await retentionVersion(harness))
+})
+
+test('a setting of a topic that was recreated is not changed', async () => {
+  const harness = await start()
+  const look = async () => ({
+    seen: await retentionVersion(harness),
+    seenTopic: topicVersion(await harness.sendRequest('topic', { topic: 't' })),
+  })
+  const change = { topic: 't', name: 'retention.ms', value: '1000' }
+  const old = await look()
+  await harness.sendRequest('deleteTopic', { topic: 't' })
+  await harness.create('t', 1)
+  await expect(harness.sendRequest('changeSetting', { ...change, ...old })).rejects.toThrow(CHANGED)
+  await harness.sendRequest('changeSetting', { ...change, ...(await look()) })
+})
+
+async function retentionVersion(harness: ConsoleHarness): Promise<string> {
+  const all = await harness.sendRequest('settings', { topic: 't' })
+  return settingVersion(all.find(({ name }) => name === 'retention.ms'))
+}

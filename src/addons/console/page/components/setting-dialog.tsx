@@ -5,13 +5,14 @@ import { lossWarning } from '../../own-topics.ts'
 import { settingVersion } from '../../versions.ts'
 import { callApi } from '../api-client.ts'
 import { humanizeSetting, plural } from '../format.ts'
-import { Dialog, Failure, useAction } from './dialog.tsx'
+import { Dialog, Failure, useAction, useSeen } from './dialog.tsx'
 import { renderInlineCode } from './inline-code.tsx'
 
 const MAX_LISTED_LOSSES = 5
 
 interface SettingDialogProps {
   readonly of: SettingsOf
+  readonly topicVersion: string | undefined
   readonly setting: Setting
   readonly onClose: () => void
 }
@@ -22,7 +23,8 @@ interface Question {
   readonly losses: readonly SettingLoss[]
 }
 
-export function SettingDialog({ of, setting, onClose }: SettingDialogProps) {
+export function SettingDialog({ of, topicVersion, setting, onClose }: SettingDialogProps) {
+  const seenTopic = useSeen(topicVersion)
   const { name, value, isSecret, inherited, source, documentation } = setting
   const [text, setText] = useState(isSecret ? '' : (value ?? ''))
   const [isForAll, setIsForAll] = useState(source !== 'node')
@@ -36,7 +38,12 @@ export function SettingDialog({ of, setting, onClose }: SettingDialogProps) {
     const change = { ...place, name, value: to }
     const losses = isConfirmed ? [] : await callApi('previewSetting', change)
     if (losses.length > 0) return setAsked({ to, losses, form })
-    await callApi('changeSetting', { ...change, seen: settingVersion(setting), seenOn: of })
+    await callApi('changeSetting', {
+      ...change,
+      seen: settingVersion(setting),
+      seenOn: of,
+      seenTopic,
+    })
     onClose()
   })
   return (

@@ -27,10 +27,11 @@ const SOURCES: Readonly<Record<SettingSource, readonly [name: string, meaning: s
 
 interface SettingsProps {
   readonly of: SettingsOf
+  readonly topicVersion?: string | undefined
   readonly query: URLSearchParams
 }
 
-export function SettingsView({ of, query }: SettingsProps) {
+export function SettingsView({ of, topicVersion, query }: SettingsProps) {
   const { response, error, reload } = usePolled('settings', POLL_INTERVAL_MS, (signal) =>
     callApi('settings', of, signal),
   )
@@ -73,6 +74,7 @@ export function SettingsView({ of, query }: SettingsProps) {
       {changed === undefined ? null : (
         <SettingDialog
           of={of}
+          topicVersion={topicVersion}
           setting={changed}
           onClose={() => {
             setChanged(undefined)

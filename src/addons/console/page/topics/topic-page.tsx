@@ -97,7 +97,7 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
       ) : tab === 'clients' ? (
         <TopicClients topic={topic} />
       ) : tab === 'settings' ? (
-        <SettingsView of={{ topic }} query={query} />
+        <SettingsView of={{ topic }} topicVersion={last && topicVersion(last)} query={query} />
       ) : (
         <RecordsView
           {...{ topic, facts, error, query, produce, decoders, setDecoders }}
