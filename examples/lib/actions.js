@@ -4,6 +4,7 @@ const POLL_MS = 250
 const TIMEOUT_MS = 60_000
 const DOUBLE_PRESS_MS = 500
 const DOUBLE_TAP_PX = 40
+const PRESSABLE = 'button, [type=checkbox]'
 
 /**
  * Calls `act(fields, trail, id)` when the form is submitted. The form needs an <ol class="trail">,
@@ -58,7 +59,7 @@ export function ignoreRepeatedPresses() {
   }
   function onClick(event) {
     // A browser counts the clicks of a mouse in `detail`, but not always the taps of a finger.
-    const isIgnored = (isRepeat || event.detail > 1) && event.target.closest('button, [type=checkbox]')
+    const isIgnored = (isRepeat || event.detail > 1) && event.target.closest(PRESSABLE)
     isRepeat = false
     if (!isIgnored) return
     event.preventDefault()
@@ -67,6 +68,10 @@ export function ignoreRepeatedPresses() {
   addEventListener('keydown', onPress, { capture: true })
   addEventListener('pointerdown', onPress, { capture: true })
   addEventListener('click', onClick, { capture: true })
+  // A key that has pressed nothing must not cancel a later click, as of a screen reader.
+  addEventListener('keyup', ({ key, target }) => {
+    if (key === 'Enter' || (key === ' ' && !target.closest(PRESSABLE))) isRepeat = false
+  })
   // After new text, the next press is a new action.
   addEventListener('input', ({ inputType }) => {
     if (!inputType) return
