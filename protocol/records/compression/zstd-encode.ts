@@ -1,5 +1,6 @@
 // Compresses to one zstd frame with node:zlib, either at once or in synchronous steps.
 import type { ZstdCompress } from 'node:zlib'
+import { assert } from '../../../base/assert.ts'
 import { zlib } from '../native.ts'
 
 const DEFAULT_LEVEL = 3
@@ -60,9 +61,11 @@ export class ZstdStream {
     let unread = chunk.length
     let written: number
     do {
+      state[0] = OUTPUT_BYTES + 1
       handle.writeSync(flush, chunk, chunk.length - unread, unread, this.#output, 0, OUTPUT_BYTES)
       if (this.#stream.errored) throw this.#stream.errored
-      written = OUTPUT_BYTES - state[0]!
+      written = OUTPUT_BYTES - state[0]
+      assert(written >= 0, 'node:zlib did not report the progress of a zstd write')
       unread = state[1]!
       this.#parts.push(Buffer.from(this.#output.subarray(0, written)))
     } while (unread > 0 || written === OUTPUT_BYTES)

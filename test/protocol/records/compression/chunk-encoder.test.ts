@@ -1,5 +1,5 @@
-import { zstdDecompressSync } from 'node:zlib'
-import { describe, expect, test } from 'vitest'
+import { createZstdCompress, zstdDecompressSync } from 'node:zlib'
+import { describe, expect, test, vi } from 'vitest'
 import { seededRandom } from '../../../../base/random.ts'
 import {
   CHUNK_BYTES,
@@ -54,5 +54,11 @@ describe('zstd in chunks', () => {
     const stream = new ZstdStream(22)
     stream.add(digits.subarray(0, 1000))
     expect(stream.end()[5]).toBe((23 - 10) << 3)
+  })
+
+  test('fails instead of looping if Node.js no longer reports the progress of a write', () => {
+    using write = vi.spyOn(Object.getPrototypeOf(createZstdCompress()['_handle']), 'writeSync')
+    write.mockReturnValueOnce(undefined)
+    expect(() => new ZstdStream().add(digits.subarray(0, 1000))).toThrow('node:zlib')
   })
 })
