@@ -17,9 +17,6 @@ import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from '
 import { principalsOf, principalText } from './principals.ts'
 import { onlyAction, rejectCombination, withToolClient } from './tool-client.ts'
 
-/** The controller accepts at most 10,000. */
-const ACLS_PER_REQUEST = 1000
-
 const ENTRY_OPTIONS =
   'operation allow-principal deny-principal allow-host deny-host producer consumer idempotent'
 
@@ -145,20 +142,18 @@ async function add(client: Client, options: ToolOptions, { out }: CommandContext
     )
   }
   const known = await describedAcls(client, wanted.length === 1 ? wanted[0]!.resource : undefined)
-  const creations = wanted.flatMap(({ resource, entries }) => {
+  // Like Apache Kafka's tool, stop at the first resource that is rejected.
+  for (const { resource, entries } of wanted) {
     const missing = entries.filter((entry) => {
       const text = describedEntry(numbersOf(entry))
       const isKnown = known.get(resourceText(resource))?.has(text) === true
       if (isKnown) out(`Acl (pattern=${resourceText(resource)}, entry=${text}) already exists.\n`)
       return !isKnown
     })
-    if (missing.length === 0) return []
+    if (missing.length === 0) continue
     out(`Adding ACLs for resource \`${resourceText(resource)}\`: \n ${formatEntries(missing)}\n\n`)
-    return missing.map((entry) => ({ ...resourceCodes(resource), ...numbersOf(entry) }))
-  })
-  for (let at = 0; at < creations.length; at += ACLS_PER_REQUEST) {
-    const results = await createAcls(client, creations.slice(at, at + ACLS_PER_REQUEST))
-    for (const result of results) checked(result)
+    const creations = missing.map((entry) => ({ ...resourceCodes(resource), ...numbersOf(entry) }))
+    for (const result of await createAcls(client, creations)) checked(result)
   }
 }
 

@@ -84,3 +84,15 @@ test.each([
   expect(await run(plain, `acls ${words}`)).toMatch(sentence)
   await plain.stop()
 })
+
+test('kafka-acls --add grants nothing after the first resource that is rejected', async () => {
+  const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+  const set = [`authorizer.class.name=${authorizer}`, 'super.users=User:ANONYMOUS']
+  const secured = await BrokerHarness.start({ set })
+  const add = 'acls --add --topic a --topic b --allow-principal User:a --allow-host 10.0.0.0/99'
+  const output = await run(secured, `${add} --allow-host 10.0.0.1`)
+  expect(output).toContain('Error while executing ACL command')
+  expect(output.match(/Adding ACLs/g)).toHaveLength(1)
+  expect((await run(secured, 'acls --list')).match(/Current ACLs/g)).toHaveLength(1)
+  await secured.stop()
+})
