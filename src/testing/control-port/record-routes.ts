@@ -45,7 +45,7 @@ export const recordRoutes: readonly Route[] = [
     path: '/topics/{topic}/wait',
     summary:
       'Wait for a record that matches all given fields, and return it. Without fields or a ' +
-      'count, return the first record that no wait has returned since the last reset',
+      'count, return the first record that no wait of the test or its set-up has returned',
     query: {
       decode,
       trace,

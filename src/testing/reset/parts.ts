@@ -8,6 +8,7 @@ import { reportsPart } from './parts/reports.ts'
 import { schemasPart } from './parts/schemas.ts'
 import { settingsPart } from './parts/settings.ts'
 import type { TopicsPart } from './parts/topics.ts'
+import { type Waits, waitsPart } from './parts/waits.ts'
 import { type SavedState, withTopics } from './saved-state.ts'
 import type { TestHistory } from './test-history.ts'
 
@@ -16,7 +17,7 @@ export class Parts {
   readonly #topics: TopicsPart
   readonly #list: readonly (readonly [string, Part])[]
 
-  constructor(cluster: Cluster, topics: TopicsPart, history: TestHistory) {
+  constructor(cluster: Cluster, topics: TopicsPart, history: TestHistory, waits: Waits) {
     this.#cluster = cluster
     this.#topics = topics
     // Each phase calls the parts in this order. A part's name is its key in a `SavedState`.
@@ -28,6 +29,7 @@ export class Parts {
       schemas: schemasPart(cluster),
       records: { restore: (target) => topics.restoreRecords(target) },
       offsets: new OffsetsPart(cluster),
+      waits: waitsPart(waits),
       reports: reportsPart(cluster),
       history,
       // Its `freeze` forgets what the others still need to know about the clients.

@@ -1,5 +1,5 @@
-// Remembers the records that a test's waits have returned, so that a wait without a predicate or
-// count can return the next one.
+// Remembers the records that waits have returned, so that a wait without a predicate or count can
+// return the next one.
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 
@@ -8,6 +8,12 @@ const MAX_ENTRIES = 1_000_000
 export interface RecordPlace {
   readonly partition: number
   readonly offset: number
+}
+
+/** Follows a returned record. With `withEarlier`, all records before it have been returned. */
+export interface ReturnedPosition extends RecordPlace {
+  readonly topic: string
+  readonly withEarlier: boolean
 }
 
 interface ReturnedOffsets {
@@ -49,9 +55,24 @@ export class ReturnedRecords {
     else throw usageFailure(`Waits have matched more than ${MAX_ENTRIES} records. Call reset().`)
   }
 
-  clear(): void {
+  *positions(): Generator<ReturnedPosition> {
+    for (const topic of this.#topics.keys()) {
+      for (const [partition, { before, others }] of this.#ofTopic(topic)?.partitions ?? []) {
+        yield { topic, partition, offset: before, withEarlier: true }
+        for (const other of others)
+          yield { topic, partition, offset: other + 1, withEarlier: false }
+      }
+    }
+  }
+
+  /** Empties this object, and returns a new one with these positions. */
+  replace(positions: Iterable<ReturnedPosition>): ReturnedRecords {
+    const next = new ReturnedRecords(this.#idOf)
+    for (const { topic, partition, offset, withEarlier } of positions)
+      next.add(topic, { partition, offset: offset - 1 }, withEarlier)
     this.#topics.clear()
     this.#entries = 0
+    return next
   }
 
   /** A topic that was deleted and created again has other records at the same offsets. */

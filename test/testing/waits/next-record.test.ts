@@ -6,6 +6,7 @@ import { openControlPort } from '../../../src/testing/control-port/control-port.
 import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { remoteKafka } from '../../../src/testing/remote.ts'
+import { suite } from '../reset/runner-hooks.ts'
 
 describe.each(['in-process', 'remote'])('%s', (kind) => {
   let local
@@ -58,13 +59,13 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     expect(new Set(found.map(({ value }) => value))).toEqual(new Set(values))
   })
 
-  test('starts again with a test, a reset and a recreated topic, but not after an outage', async () => {
-    await kafka.produce('invoices', 'a', 'b')
+  test('starts again with a reset and a recreated topic, but not with a test or an outage', async () => {
+    await kafka.produce('invoices', 'a', 'b', 'z')
     await next()
     fixtureOf(local).startTest('vitest')
-    expect(await next()).toBe('a')
-    await kafka.restartBroker(1)
     expect(await next()).toBe('b')
+    await kafka.restartBroker(1)
+    expect(await next()).toBe('z')
     await kafka.reset()
     await kafka.produce('invoices', 'c')
     expect(await next()).toBe('c')
@@ -95,5 +96,50 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     await left
     await kafka.produce('invoices', 'last')
     expect([await next(), await next()]).toEqual(['later', 'later'])
+  })
+})
+
+describe('after a set-up', () => {
+  const valueOf = async (wait) => (await wait).value
+
+  test('each test skips the records that waits of the set-up have returned, and no others', async () => {
+    const { kafka, run } = await suite({ topics: { invoices: 1 } })
+    await kafka.produce('invoices', 'a', 'b', 'c', 'd')
+    await kafka.waitFor('invoices')
+    await kafka.waitFor('invoices', ({ value }) => value === 'c')
+    for (const own of ['x', 'y']) {
+      await run(async () => {
+        await kafka.produce('invoices', own)
+        for (const value of ['b', 'd', own])
+          expect(await valueOf(kafka.waitFor('invoices'))).toBe(value)
+        expect(await valueOf(kafka.waitFor('invoices', () => true))).toBe('a')
+      })
+    }
+  })
+
+  test("a test without a record of its own does not pass with the set-up's", async () => {
+    const { kafka, run } = await suite({ topics: { invoices: 1 } })
+    await kafka.produce('invoices', 'warm-up')
+    await kafka.waitFor('invoices')
+    await run(() =>
+      expect(kafka.waitFor('invoices', { timeoutMs: 0 })).rejects.toThrow(
+        'Earlier waits have returned every record',
+      ),
+    )
+  })
+
+  test.each(['reset', 'declareTopics'])('%s() drops them with their records', async (call) => {
+    const { kafka, run } = await suite({ topics: { invoices: 1 } })
+    await kafka.produce('invoices', 'a', 'b', 'c')
+    await kafka.waitFor('invoices')
+    await kafka.waitFor('invoices', ({ value }) => value === 'c')
+    await (call === 'reset' ? kafka.reset() : kafka.declareTopics({ invoices: 1 }))
+    for (const own of ['x', 'y']) {
+      await run(async () => {
+        await kafka.produce('invoices', own, own + own, own + own + own)
+        for (const count of [1, 2, 3])
+          expect(await valueOf(kafka.waitFor('invoices'))).toBe(own.repeat(count))
+      })
+    }
   })
 })
