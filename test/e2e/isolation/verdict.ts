@@ -9,7 +9,9 @@ const MAX_EXPLAINED_SHARE = 0.01
  * Matches the log of an application whose client library fails in the same way on Apache Kafka.
  * Add an entry only after reproducing it there, and describe it in README.md.
  */
-const CLIENT_FAILURES: readonly RegExp[] = []
+const CLIENT_FAILURES: readonly RegExp[] = [
+  /\[ServerKafka\].* Crash: \w+: Failed to find group coordinator/,
+]
 
 export function verdictOf({ differences, hasWarned, log }: Outcome): Verdict {
   if (differences.length === 0) return 'right'
