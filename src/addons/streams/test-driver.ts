@@ -105,6 +105,7 @@ export class TopologyTestDriver {
   /** The timers for the timeouts of asynchronous functions. */
   readonly #alarms = new Set<{ readonly at: number; readonly run: () => void }>()
   #settling: Promise<void> | null = null
+  #isClosed = false
   #now: number
 
   constructor(topology: Topology, options: TopologyTestDriverOptions = {}) {
@@ -197,6 +198,7 @@ export class TopologyTestDriver {
 
   /** Sends a record as raw bytes, for example to test a record that a serde cannot deserialize. */
   pipeBytes(topic: string, record: Omit<RawRecord, 'topic' | 'partition' | 'offset'>): void {
+    this.#requireOpen()
     if (!this.#append({ ...record, topic }))
       throw new Error(`the topology does not read topic ${topic}`)
     this.#processUntilIdle()
@@ -204,6 +206,7 @@ export class TopologyTestDriver {
 
   /** Advances the wall clock and runs the punctuators that are due. */
   advanceWallClockTime(ms: number): void {
+    this.#requireOpen()
     this.#now += ms
     for (const { at, run } of this.#alarms) if (at <= this.#now) run()
     this.#task.punctuate()
@@ -247,9 +250,18 @@ export class TopologyTestDriver {
     return this.#counts.list()
   }
 
-  /** Aborts the asynchronous functions that are still running. */
-  [Symbol.dispose](): void {
+  /** Aborts the asynchronous functions that are still running. Results can still be read. */
+  close(): void {
+    this.#isClosed = true
     this.#task.close()
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
+  #requireOpen(): void {
+    if (this.#isClosed) throw new Error('the test driver is closed')
   }
 
   #store(name: string): StateStore | undefined {

@@ -163,3 +163,13 @@ test('`using` aborts the pending calls', async () => {
   expect(signals.map((one) => one.aborted)).toEqual([true])
   await expect(driver.settled()).rejects.toMatchObject({ code: 'CLOSED' })
 })
+
+test.each(['close', Symbol.dispose])('takes no input after %s, but keeps its results', (end) => {
+  const { driver, input, out } = drive((builder) => builder.stream('in', text).to('out'))
+  input.pipeInput('k', 'before')
+  driver[end]()
+  driver.close()
+  expect(() => input.pipeInput('k', 'after')).toThrow('the test driver is closed')
+  expect(() => driver.advanceWallClockTime(1)).toThrow('the test driver is closed')
+  expect(out.readValuesToList()).toEqual(['before'])
+})
