@@ -46,6 +46,8 @@ export interface Member extends PendingJoin {
   readonly joinedAt: number
   /** The time of the last response that did not reject the member as unknown. */
   acceptedAt: number
+  /** The time of the last response to a join or a heartbeat that had no error. */
+  confirmedAt: number
   /** The interval that the broker has set. Infinity in the classic protocol. */
   heartbeatIntervalMs: number
   /** Empty for a member of a streams group, which is assigned tasks instead. */
@@ -143,9 +145,11 @@ export class Members {
         rebalanceTimeoutMs: Infinity,
         joinedAt: now,
         acceptedAt: now,
+        confirmedAt: now,
         heartbeatIntervalMs: Infinity,
         assignment: [],
       })
+    member.confirmedAt = now
     member.heartbeatIntervalMs = response.heartbeatIntervalMs || member.heartbeatIntervalMs
     const joining = this.#pendingJoins.get(request)
     Object.assign(member, joining)

@@ -13,6 +13,11 @@ import type { RunnerTerms } from './runner-terms.ts'
 
 const MAX_NAMES = 5
 const FETCH_TIMEOUT_MS = 2000
+/**
+ * With several brokers, kafkajs sleeps for up to five seconds after it has lost a connection, and
+ * again after NOT_COORDINATOR.
+ */
+const RECONNECT_TIMEOUT_MS = 12_000
 
 /** The groups and clients for which a wait has timed out. */
 export interface Unsettled {
@@ -60,15 +65,19 @@ export async function untilSettled(
   // Each attempt first reads the sockets, because this process may have been busy meanwhile.
   const isSettled = async (): Promise<true | undefined> => {
     await new Promise<void>((resolve) => machineClock.endOfTurn(resolve))
-    if (activity.busy().length > 0) return undefined
+    // After an error, kafkajs waits for its other fetches before it recovers.
+    if (!activity.isRecovering && activity.busy().length > 0) return undefined
     traffic.completeFetches()
     return activity.busy().length === 0 || undefined
   }
   const { timeoutMs, handlerTimeoutMs } = activity
   const startedAt = machineClock.monotonic()
   const endsAt = startedAt + (awaitsHandlers ? handlerTimeoutMs : 0)
+  const wasReconnecting = activity.isReconnecting
+  const hasReconnected = async () => (await isSettled()) ?? (!activity.isReconnecting || undefined)
+  if (wasReconnecting) await until(hasReconnected, { timeoutMs: RECONNECT_TIMEOUT_MS })
   if (await until(isSettled, { timeoutMs })) return undefined
-  const hasExtended = awaitsHandlers && activity.isHandling
+  const hasExtended = wasReconnecting || (awaitsHandlers && activity.isHandling)
   // After a handler has returned, its consumer gets the usual time to commit and fall silent.
   while (activity.isHandling && machineClock.monotonic() < endsAt) {
     const hasReturned = (): Promise<true | undefined> =>

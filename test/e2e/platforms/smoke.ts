@@ -225,7 +225,12 @@ async function runInBackground(project: Project, port: number): Promise<void> {
     const { state, bootstrapServers } = JSON.parse(await samsa('status', '--json'))
     assert.deepEqual([state, bootstrapServers], ['running', `localhost:${port}`])
     assert.match(await samsa(...start), /already running/)
-    const other = project.spawnSamsa([...start, '--data-dir', 'background', '--set=num.partitions=2'])
+    const other = project.spawnSamsa([
+      ...start,
+      '--data-dir',
+      'background',
+      '--set=num.partitions=2',
+    ])
     await expectExit(other, 1)
     assert.match(other.describe(), /already running/)
     const invalid = project.spawnSamsa([...start, '--data-dir', 'failing', '--rest-port=x'])

@@ -6,6 +6,7 @@ import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
+import { partitionFor } from '../../../src/broker/coordinator/partition-for.ts'
 import { Client } from '../../../src/client/index.ts'
 import { Link } from '../../../src/client/connection/link.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
@@ -305,4 +306,20 @@ test('the broker does not blame a client for a topic that a reset has deleted', 
   await kafka.reset()
   await send()
   expect(await kafka.diagnostics()).not.toContain('Stop that client')
+})
+
+fullTest('waits until a consumer has found the successor of its coordinator', async () => {
+  const { kafka, consume, connected, warnings } = await application({ brokers: 3 })
+  const handled = await consume('billing')
+  const admin = await connected('admin')
+  const { topics } = await admin.fetchTopicMetadata({ topics: ['__consumer_offsets'] })
+  const { partitions } = topics[0]
+  const index = partitionFor('billing', partitions.length)
+  await kafka.restartBroker(partitions.find(({ partitionId }) => partitionId === index).leader)
+  await kafka.reset()
+  await kafka.produce('orders', 'b')
+  await kafka.waitForNoLag('billing', PATIENT)
+  expect(kafka.requests().filter(({ error }) => error === 'NOT_COORDINATOR')).toEqual([])
+  expect(handled).toEqual(['b'])
+  expect(warnings).toEqual([])
 })
