@@ -7,6 +7,7 @@ import {
   type Client,
   consume,
   EARLIEST,
+  KafkaError,
   LAST_STABLE,
   LATEST,
   listOffsets,
@@ -106,12 +107,18 @@ export async function readFullRecord(
   )
 }
 
-/** Returns whether all these records can still be read, and have the same fingerprints. */
+const GONE = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID', 'OFFSET_OUT_OF_RANGE'])
+
+/** Returns false if one of these records is gone or replaced. An outage shows neither. */
 export async function hasRecords(
   session: ClusterSession,
   { records }: { readonly records: readonly RecordLocation[] },
 ): Promise<boolean> {
-  const reads = records.map((place) => readRecord(session, place, () => true).catch(() => false))
+  const mayExist = (error: unknown): boolean =>
+    error instanceof ConsoleError
+      ? error.status === 503
+      : !(error instanceof KafkaError && GONE.has(error.code))
+  const reads = records.map((place) => readRecord(session, place, () => true).catch(mayExist))
   return (await Promise.all(reads)).every(Boolean)
 }
 

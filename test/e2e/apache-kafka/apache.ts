@@ -60,8 +60,9 @@ export async function startApache(options: ApacheOptions = {}): Promise<Restarta
       if (!keep) rmSync(home, { recursive: true, force: true })
     },
     kill: () => program.kill(),
-    async restart() {
+    async restart(whileStopped) {
       await program.stop(RESTART_GRACE_MS)
+      await whileStopped?.()
       program = await startServer(node)
     },
   }

@@ -27,7 +27,7 @@ export interface Cluster {
 
 export interface RestartableCluster extends Cluster {
   /** Shuts the broker down cleanly, and starts it again with the same directory and port. */
-  restart(): Promise<void>
+  restart(whileStopped?: () => Promise<void>): Promise<void>
 }
 
 /** Long enough for a clean shutdown on an overloaded machine. */

@@ -60,8 +60,9 @@ export async function startSamsa(options: SamsaOptions = {}): Promise<Restartabl
       if (!keep) rmSync(home, { recursive: true, force: true })
     },
     kill: () => program.kill(),
-    async restart() {
+    async restart(whileStopped) {
       await program.stop(RESTART_GRACE_MS)
+      await whileStopped?.()
       program = await start()
     },
   }

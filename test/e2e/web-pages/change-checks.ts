@@ -13,7 +13,8 @@ import { startProgram } from '../../support/program.ts'
 import { until } from '../../support/until.ts'
 import { SPAN } from '../real-clients/hand-over/scene.ts'
 import { call, type Check, commit, create, numbered, register, send, WAIT_MS } from './scene.ts'
-import { startWithConsole } from './visitor.ts'
+import { startSamsa } from '../apache-kafka/samsa.ts'
+import { startConsole, startWithConsole } from './visitor.ts'
 
 /** Pages that read the records once, and so do not show those that arrive later. */
 const SNAPSHOTS = ['/topics/t?live=off', '/topics/t?q=order', '/search?q=order']
@@ -81,6 +82,33 @@ export const CHANGE_CHECKS: Readonly<Record<string, Check>> = {
     }
   },
 
+  'a paused list keeps its place while its broker restarts': async (_, { browser, start }) => {
+    if (start === undefined) return
+    const cluster = await startSamsa({ config: { 'offsets.topic.replication.factor': '1' } })
+    const own = await startConsole(cluster)
+    const bootstrap = `${cluster.bootstrap.host}:${cluster.bootstrap.port}`
+    const page = await browser.newPage()
+    page.setDefaultTimeout(WAIT_MS)
+    try {
+      await fill(bootstrap, 'first', 30)
+      await page.goto(`${own.url}/topics/t?live=off`)
+      await page.getByText('order-first-89').waitFor()
+      const list = page.locator('.of-records')
+      await list.evaluate((element) => element.scrollTo({ top: 900 }))
+      await cluster.restart(async () => {
+        for (const call of [/\/topic$/, /hasRecords$/]) await page.waitForResponse(call)
+      })
+      const kafka = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING })
+      await send(kafka, 't', [{ partition: 0, value: 'later' }])
+      await page.getByRole('button', { name: 'New records' }).waitFor()
+      assert.equal(await list.evaluate((element) => element.scrollTop), 900)
+    } finally {
+      await page.close()
+      await own.stop()
+      await cluster.stop()
+    }
+  },
+
   'open pages report a lost quorum': async (_, { browser, start }) => {
     if (start === undefined) return
     const directory = mkdtempSync(path.join(tmpdir(), 'samsa-console-'))
@@ -100,7 +128,8 @@ export const CHANGE_CHECKS: Readonly<Record<string, Check>> = {
       const banner = new RegExp(`No quorum.*broker ${killed[0]}.*broker ${killed[1]}`)
       for (const one of PAGES) await pages.at(one).getByText(banner).waitFor()
       await pages.at('/overview').getByText('Could not check all groups').waitFor()
-      await pages.compare('lost quorum')
+      await pages.compare('lost quorum', [SNAPSHOTS[0]!])
+      assert.match(await textOf(pages.at(SNAPSHOTS[0]!)), /order-first-0/)
       for (const one of PAGES) {
         const claims = /no groups? (yet|has)|no problems found|\b0 (groups|open|records in)/i
         assert.doesNotMatch(await textOf(pages.at(one)), claims)
@@ -229,11 +258,12 @@ class OpenPages {
     await done
   }
 
-  async compare(event: string): Promise<void> {
+  async compare(event: string, except: readonly string[] = []): Promise<void> {
     const fresh = await this.#browser.newPage()
     fresh.setDefaultTimeout(WAIT_MS)
     try {
       for (const [address, page] of this.#pages) {
+        if (except.includes(address)) continue
         await fresh.goto(this.#url + address)
         await fresh.locator('.where', { hasText: ':' }).waitFor()
         let texts: string[] = []

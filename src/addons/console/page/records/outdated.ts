@@ -9,15 +9,19 @@ const POLL_INTERVAL_MS = 3000
 const MAX_CHECKED_TOPICS = 20
 
 /**
- * Calls `reload` when brokers come or go, or when a topic no longer has its newest listed record.
- * `rows` starts with the oldest record, and must be empty while the list reloads.
+ * Calls `reload` when a topic no longer has its newest listed record, and `onOutage` when brokers
+ * come or go. `rows` starts with the oldest record, and must be empty while the list reloads.
  */
-export function useOutdated(rows: readonly RecordLocation[], reload: () => void): void {
+export function useOutdated(
+  rows: readonly RecordLocation[],
+  reload: () => void,
+  onOutage = reload,
+): void {
   const cluster = useContext(ClusterContext)
   const error = useContext(BannerContext)
   useChange(
     error ?? (cluster && [cluster.clusterId, cluster.brokers.length, cluster.silent]),
-    reload,
+    onOutage,
   )
   const checked = useRef<readonly RecordLocation[]>([])
   usePolled(`${rows.length > 0}`, POLL_INTERVAL_MS, async (signal) => {

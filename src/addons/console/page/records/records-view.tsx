@@ -109,12 +109,20 @@ function useCurrentRecords({ query, isLive }: RecordsParams, props: RecordsViewP
   const { topic, facts, error, decoders, reloadCount } = props
   const records = useRecords({ ...query, decoders }, isLive, reloadCount)
   const readable = facts?.partitions.map(({ leader }) => leader >= 0)
-  useChange(error ?? (facts && [facts.id, readable]), records.reload)
+  const isIntact = records.rows.length > 0 && !records.error && records.leaderless.length === 0
+  // A paused list keeps its rows and its place during an outage.
+  const onOutage = (): void => {
+    if (isLive || !isIntact) records.reload()
+  }
+  useChange(error ?? readable, onOutage)
+  const layout = useRef<unknown>(undefined)
+  if (facts !== undefined) layout.current = [facts.id, facts.partitions.length]
+  useChange(layout.current, records.reload)
   const isBack = records.leaderless.some((partition) => readable?.[partition])
   useChange(props.produceCount, records.refresh)
   useChange(isBack, () => isBack && records.reload())
   const newest = records.rows.at(query.place.at === 'newest' || query.search ? 0 : -1)
-  useOutdated(newest ? [{ ...newest, topic }] : [], records.reload)
+  useOutdated(newest ? [{ ...newest, topic }] : [], records.reload, onOutage)
   return records
 }
 
