@@ -8,7 +8,7 @@ import type { Area, Run, Side, Size } from './workload.ts'
 
 /** The minimum warm-up of each side's new process, in seconds. */
 export const WARM_UP_SECONDS: Readonly<Record<Area, number>> = {
-  streams: 20,
+  streams: 60,
   client: 4,
   schemas: 4,
 }
