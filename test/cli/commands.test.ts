@@ -87,21 +87,34 @@ test('reports a missing file and exits with code 2', async () => {
   expect(context.printed.error).toBe('samsa: Cannot read /nowhere: no such file.\n')
 })
 
-test('the help of every command and tool fits into 80 columns', async () => {
+test('the help of every command and tool fits into 80 columns and two screens', async () => {
   const printed = async (...words: string[]): Promise<string> => {
     const context = fakeContext({ program: 'samsa' })
     await runCommand(context, words)
     return context.printed.out + context.printed.error
   }
-  const commands = [...(await printed('--help')).matchAll(/^ {2}([a-z]+) /gm)].map(([, one]) => [
+  const commands = [...(await printed('--help')).matchAll(/^ {2}([a-z-]+) /gm)].map(([, one]) => [
     one!,
   ])
   const tools = [...(await printed('kafka')).matchAll(/^ {2}([a-z-]+)$/gm)].map(([, one]) => one!)
   const all = [[], ...commands, ...tools.map((tool) => ['kafka', tool])]
   expect(all.length).toBeGreaterThan(25)
   for (const words of all) {
-    const long = (await printed(...words, '--help')).split('\n').filter((line) => line.length > 80)
-    expect([words, long]).toEqual([words, []])
+    const lines = (await printed(...words, '--help')).trimEnd().split('\n')
+    expect([words, lines.filter((line) => line.length > 80)]).toEqual([words, []])
+    const maxLines = ['', 'run', 'produce'].includes(words.join()) ? 70 : 55
+    expect(lines.length, `samsa ${words.join(' ')} --help`).toBeLessThanOrEqual(maxLines)
+  }
+})
+
+test('an option that replaces a shared description does not inherit its brief form', async () => {
+  const docs = new Map<string, string>()
+  for (const { declaration } of COMMANDS) {
+    for (const [name, { brief, doc }] of Object.entries((await declaration?.())?.options ?? {})) {
+      if (brief === undefined) continue
+      const first = docs.getOrInsert(`${name} ${brief}`, doc)
+      expect(doc.startsWith(first), `--${name}: ${doc}`).toBe(true)
+    }
   }
 })
 

@@ -57,20 +57,51 @@ export const clusterDeclaration = {
       actions: ['start'],
       doc: 'Run N nodes (default: 3)',
     },
+    'data-dir': {
+      type: 'string',
+      short: 'd',
+      value: 'DIR',
+      brief: `Use the cluster in DIR (default: ${DEFAULT_DIRECTORY}). Starting converts a single broker's DIR to a cluster`,
+      doc:
+        `Use the cluster in DIR (default: ${DEFAULT_DIRECTORY}). If DIR holds the data of a ` +
+        'single broker, the start action converts that broker into a cluster',
+    },
+    seed: {
+      type: 'string',
+      value: 'DIR',
+      actions: ['start'],
+      brief: 'Load data from a seed folder',
+      doc: 'Load topics, records, schemas, users, ACLs and group offsets from a seed folder',
+    },
+    'schema-registry-port': {
+      type: 'string',
+      value: 'N',
+      actions: ['start'],
+      doc: 'Serve a schema registry on port N of localhost',
+    },
+    watch: {
+      type: 'boolean',
+      short: 'w',
+      actions: ['status'],
+      brief: 'Show every change until Ctrl-C',
+      doc: 'Show every change, such as a failover, until Ctrl-C',
+    },
+    voter: {
+      type: 'boolean',
+      actions: ['add'],
+      brief: 'Make the new node a controller quorum voter',
+      doc: 'Make the new node a voter in the controller quorum',
+    },
+    'command-config': CONNECTION_OPTIONS['command-config'],
+    json: { type: 'boolean', doc: 'Print one JSON object per line' },
     port: {
       type: 'string',
       short: 'p',
       value: 'N',
       actions: ['start', 'hand-over'],
+      brief: 'Use the ports from N upwards (default: 9092)',
+      heading: 'Options of start and hand-over',
       doc: 'Use port N for the first node and the following ports for the others (default: 9092)',
-    },
-    'data-dir': {
-      type: 'string',
-      short: 'd',
-      value: 'DIR',
-      doc:
-        `Use the cluster in DIR (default: ${DEFAULT_DIRECTORY}). If DIR holds the data of a ` +
-        'single broker, the start action converts that broker into a cluster',
     },
     set: {
       type: 'string',
@@ -78,6 +109,7 @@ export const clusterDeclaration = {
       multiple: true,
       value: 'KEY=VALUE',
       actions: ['start', 'hand-over'],
+      brief: 'Set and remember a key on every node (repeatable)',
       doc: 'Set a configuration key on every node and remember it for later starts (repeatable)',
     },
     unset: {
@@ -92,30 +124,22 @@ export const clusterDeclaration = {
       actions: ['start', 'hand-over'],
       doc: `${LIKE_OPTION.doc}. The cluster remembers it for later starts`,
     },
-    seed: {
-      type: 'string',
-      value: 'DIR',
-      actions: ['start'],
-      doc: 'Load topics, records, schemas, users, ACLs and group offsets from a seed folder',
-    },
-    'schema-registry-port': {
-      type: 'string',
-      value: 'N',
-      actions: ['start'],
-      doc: 'Serve a schema registry on port N of localhost',
-    },
     host: {
       type: 'string',
       value: 'NAME',
       actions: ['start', 'hand-over'],
+      brief: 'Listen on NAME, or move there (default: localhost)',
       doc:
         'Make a new cluster listen on NAME, or move a running cluster there ' +
         '(default: localhost)',
     },
+    'console-port': { ...CONSOLE_OPTIONS['console-port'], actions: ['start', 'hand-over'] },
+    'no-console': { ...CONSOLE_OPTIONS['no-console'], actions: ['start', 'hand-over'] },
     to: {
       type: 'string',
       value: 'FOLDER',
       actions: ['hand-over'],
+      heading: 'Options of hand-over',
       doc: 'Migrate in place to the Apache Kafka installation in FOLDER',
     },
     back: {
@@ -139,27 +163,11 @@ export const clusterDeclaration = {
       actions: ['hand-over'],
       doc: 'Continue despite risks, such as topics with only one replica',
     },
-    'console-port': { ...CONSOLE_OPTIONS['console-port'], actions: ['start', 'hand-over'] },
-    'no-console': { ...CONSOLE_OPTIONS['no-console'], actions: ['start', 'hand-over'] },
-    'command-config': CONNECTION_OPTIONS['command-config'],
-    voter: {
-      type: 'boolean',
-      actions: ['add'],
-      doc: 'Make the new node a voter in the controller quorum',
-    },
-    watch: {
-      type: 'boolean',
-      short: 'w',
-      actions: ['status'],
-      doc: 'Show every change, such as a failover, until Ctrl-C',
-    },
-    json: { type: 'boolean', doc: 'Print one JSON object per line' },
   },
   examples: [
     'samsa cluster start',
     'samsa cluster status --watch',
     'samsa cluster kill 2',
-    'samsa cluster restart 2',
     `samsa cluster hand-over --to /opt/kafka_2.13-${KAFKA_VERSION}`,
   ],
   aliases: CLUSTER_ALIASES,

@@ -39,7 +39,6 @@ export const consumeDeclaration = {
     'With --from-beginning, --offset, --last or --since, exit at the end unless --follow is given',
   operands: ['TOPIC', '[TOPIC...]'],
   options: {
-    ...CONNECTION_OPTIONS,
     'from-beginning': {
       type: 'boolean',
       doc: 'Start at the oldest record',
@@ -49,33 +48,41 @@ export const consumeDeclaration = {
     since: {
       type: 'string',
       value: 'TIME',
+      brief: 'Start at TIME, such as 10m or 2026-12-24T18:00 (UTC)',
       doc:
         'Start at the first record at or after TIME, such as 10m (ago) or 2026-12-24T18:00 ' +
         '(default time zone: UTC)',
+    },
+    follow: { type: 'boolean', short: 'f', doc: 'Keep waiting for new records until Ctrl-C' },
+    max: {
+      type: 'string',
+      short: 'n',
+      value: 'N',
+      doc: 'Stop after N records (default: no limit)',
     },
     group: {
       type: 'string',
       short: 'g',
       value: 'GROUP',
+      brief: 'Join this group, and commit the printed records',
       doc:
         'Join this consumer group, resume from its committed offsets, and commit the ' +
         'printed records. --from-beginning and --since apply only to partitions without a ' +
         'committed offset',
     },
-    regex: {
-      type: 'boolean',
-      short: 'r',
-      doc: 'Treat each TOPIC as a regular expression that must match the whole topic name',
-    },
-    follow: { type: 'boolean', short: 'f', doc: 'Keep waiting for new records until Ctrl-C' },
     wait: { type: 'boolean', doc: 'Wait for the topic if it does not exist yet' },
+    ...CONNECTION_OPTIONS,
     json: {
       type: 'boolean',
+      brief: 'Print each record as JSON, with its metadata',
+      heading: 'Output',
       doc: 'Print each record as JSON, with its topic, partition, offset, timestamp, key, headers and source',
     },
     format: {
       type: 'string',
       value: 'TEMPLATE',
+      brief:
+        'Print as kcat -f does: %s value, %k key, %t topic, %p partition, %o offset, %T timestamp, %h headers',
       doc:
         'Print each record as kcat -f does: %s value, %k key, %t topic, %p partition, %o offset, ' +
         '%T timestamp, %h headers, %S and %K lengths, \\n line break',
@@ -84,32 +91,37 @@ export const consumeDeclaration = {
       type: 'string',
       short: 'k',
       value: 'TEXT',
+      brief: 'Print the key and TEXT before each value',
       doc: 'Print the key, followed by TEXT, before each value. Write a tab as tab',
     },
-    committed: {
+    raw: {
       type: 'boolean',
-      doc: 'Skip records of open and aborted transactions (read_committed), which is the default',
+      brief: 'Print the stored bytes of keys and values',
+      doc: 'Print the stored bytes of keys and values. Schemas then apply only to --filter',
     },
-    'no-committed': {
+    regex: {
       type: 'boolean',
-      doc: 'Also print the records of open and aborted transactions (read_uncommitted)',
+      short: 'r',
+      brief: 'Treat each TOPIC as a regular expression',
+      heading: 'Select records',
+      doc: 'Treat each TOPIC as a regular expression that must match the whole topic name',
     },
     partition: {
       type: 'string',
       value: 'N',
       doc: 'Read only partition N (default: all partitions)',
     },
-    max: {
-      type: 'string',
-      short: 'n',
-      value: 'N',
-      doc: 'Stop after N records (default: no limit)',
-    },
-    raw: {
-      type: 'boolean',
-      doc: 'Print the stored bytes of keys and values. Schemas then apply only to --filter',
-    },
     ...FILTER_OPTIONS,
+    committed: {
+      type: 'boolean',
+      brief: 'Skip open and aborted transactions (the default)',
+      doc: 'Skip records of open and aborted transactions (read_committed), which is the default',
+    },
+    'no-committed': {
+      type: 'boolean',
+      brief: 'Also print open and aborted transactions',
+      doc: 'Also print the records of open and aborted transactions (read_uncommitted)',
+    },
     ...READING_OPTIONS,
   },
   examples: [
@@ -117,8 +129,6 @@ export const consumeDeclaration = {
     'samsa consume orders --follow --json',
     'samsa consume orders payments --since 10m',
     'samsa consume orders --from-beginning --filter "value.amount > 100"',
-    'samsa consume orders --group billing --from-beginning',
-    'samsa consume orders --schema-registry http://localhost:8081',
   ],
   aliases: CONSUME_ALIASES,
 } as const satisfies CommandDeclaration

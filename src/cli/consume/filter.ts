@@ -11,6 +11,7 @@ export const FILTER_OPTIONS = {
   filter: {
     type: 'string',
     value: 'FILTER',
+    brief: 'Print only records that match a text or an expression',
     doc:
       'Print only records that contain this text, or that match this expression, such as ' +
       '"value.amount > 100". --max then counts matches',
@@ -18,6 +19,7 @@ export const FILTER_OPTIONS = {
   'filter-as': {
     type: 'string',
     value: 'KIND',
+    brief: 'Read FILTER as text or expression (default: detected)',
     doc: 'Read FILTER as text or as an expression (default: detected, as in the console)',
   },
 } as const

@@ -37,12 +37,12 @@ export const produceDeclaration = {
   summary: 'Send each line of standard input to a topic as a record',
   operands: ['TOPIC'],
   options: {
-    ...CONNECTION_OPTIONS,
     key: { type: 'string', value: 'TEXT', doc: 'Give every record this key' },
     'key-separator': {
       type: 'string',
       short: 'k',
       value: 'TEXT',
+      brief: 'Split each line into key and value at TEXT',
       doc:
         'Split each line into key and value at the first occurrence of TEXT. A line without ' +
         'TEXT has no key. Write a tab as tab. The short form does not take a word',
@@ -56,17 +56,15 @@ export const produceDeclaration = {
     },
     json: {
       type: 'boolean',
+      brief: "Read records as 'samsa consume --json' prints them",
       doc:
         "Read each line as a JSON record, as 'samsa consume --json' prints it, and keep its key, " +
         'value, headers, timestamp, schemas and, if the topic fits its source, its partition',
     },
-    raw: {
-      type: 'boolean',
-      doc: "Keep the schema IDs in a dump's keys and values, even if it is from another registry",
-    },
     partition: {
       type: 'string',
       value: 'N',
+      brief: 'Send all records to partition N, or auto',
       doc:
         'Send all records to partition N. Pass auto to let the producer choose, even if ' +
         '--json input has a "partition" field',
@@ -74,6 +72,7 @@ export const produceDeclaration = {
     partitioner: {
       type: 'string',
       value: 'HASH',
+      brief: 'Hash keys with murmur2, crc32 or fnv1a (default: murmur2, or the hash of a dump)',
       doc:
         'Map keys to partitions with murmur2 (Java, KafkaJS), crc32 (librdkafka, kcat) or fnv1a ' +
         "(Sarama) (default: the hash that a dump's keys prove, or murmur2)",
@@ -81,24 +80,29 @@ export const produceDeclaration = {
     compression: {
       type: 'string',
       value: 'CODEC',
+      brief: 'Use none (default), gzip, snappy, lz4 or zstd',
       doc: 'Compress with none, gzip, snappy, lz4 or zstd (default: none)',
     },
     acks: {
       type: 'string',
       value: 'N',
+      brief: 'Require all (default), 1 or 0 acknowledgments',
       doc: 'Set the required acknowledgments: all, 1 or 0 (default: all)',
     },
+    ...CONNECTION_OPTIONS,
     ...FORMAT_OPTIONS,
     ...WRITING_OPTIONS,
+    raw: {
+      type: 'boolean',
+      brief: "Keep a dump's schema IDs, even from another registry",
+      doc: "Keep the schema IDs in a dump's keys and values, even if it is from another registry",
+    },
     ...GENERATE_OPTIONS,
   },
   examples: [
     'echo hello | samsa produce greetings',
-    'echo paid | samsa produce orders --key ann',
     'samsa produce orders -k : < orders.txt',
     'samsa produce customers --format table --key-field id < customers.csv',
-    'samsa consume orders --from-beginning --json |\n    samsa produce copy --json',
-    'samsa produce orders --schema-registry localhost:8081 < orders.jsonl',
     'samsa produce orders --schema-registry localhost:8081 --generate 100',
   ],
   aliases: PRODUCE_ALIASES,

@@ -12,40 +12,81 @@ const text = <Value extends string>(value: Value, doc: string) =>
   ({ type: 'string', value, doc }) as const
 
 export const FORMAT_OPTIONS = {
-  format: text(
-    'FORMAT',
-    'Read the input as values (each JSON item is a value), table (CSV or TSV), lines, ' +
-      'records (an export or any dump), kcat, rpk, kaf, kafka-ui or redpanda-console (their JSON ' +
-      'output), or avro (a container file)',
-  ),
-  'key-field': text('NAME', 'values, table, avro, --generate: Copy this field to the key'),
-  'timestamp-field': text('NAME', 'values, table, avro: Take the timestamp from this field'),
-  'timestamp-unit': text(
-    'UNIT',
-    "Read that field, and a table's time fields, as epoch s, ms, us or ns (default: ms or a date)",
-  ),
-  numbers: text('NAME,...', 'table: Send these columns as numbers (default: as text)'),
-  booleans: text('NAME,...', 'table: Send these columns as true or false'),
-  columns: text('NAME,...', 'table: Name the columns of a table that has no header row'),
-  'header-line': text(
-    'N',
-    'table: Read the header row from line N, or 0 for none (default: detected)',
-  ),
-  separator: text('CHAR', 'table: Split the columns at CHAR, or at tab (default: detected)'),
-  quoting: text('MODE', 'table: Read quotes as in csv, or as text with none (default: csv)'),
-  'extra-rows': text(
-    'ACTION',
-    'table: Handle totals, notes and # comments with load or skip (default: reject them)',
-  ),
-  decimal: text('CHAR', 'table: Read numbers with this decimal separator, a period or a comma'),
-  'date-order': text(
-    'ORDER',
-    'values, table, avro: Read dates such as 1/2/2026 as dmy or mdy (default: detected)',
-  ),
-  encoding: text(
-    'NAME',
-    'With --format, decode the input, as in windows-1252 (default: UTF-8, or by its byte order mark)',
-  ),
+  format: {
+    ...text(
+      'FORMAT',
+      'Read the input as values (each JSON item is a value), table (CSV or TSV), lines, ' +
+        'records (an export or any dump), kcat, rpk, kaf, kafka-ui or redpanda-console (their JSON ' +
+        'output), or avro (a container file)',
+    ),
+    heading: 'Tables and other files',
+    brief:
+      'Read table (CSV or TSV), values (JSON), lines, avro, records, kcat, rpk, kaf, kafka-ui or redpanda-console',
+  },
+  'key-field': {
+    ...text('NAME', 'values, table, avro, --generate: Copy this field to the key'),
+    brief: 'Copy this field to the key (also with --generate)',
+  },
+  'timestamp-field': {
+    ...text('NAME', 'values, table, avro: Take the timestamp from this field'),
+    brief: 'Take the timestamp from this field',
+  },
+  'timestamp-unit': {
+    ...text(
+      'UNIT',
+      "Read that field, and a table's time fields, as epoch s, ms, us or ns (default: ms or a date)",
+    ),
+    brief: 'Read epoch times as s, ms (default), us or ns',
+  },
+  numbers: {
+    ...text('NAME,...', 'table: Send these columns as numbers (default: as text)'),
+    brief: 'Send these columns as numbers (default: as text)',
+  },
+  booleans: {
+    ...text('NAME,...', 'table: Send these columns as true or false'),
+    brief: 'Send these columns as true or false',
+  },
+  columns: {
+    ...text('NAME,...', 'table: Name the columns of a table that has no header row'),
+    brief: 'Name the columns if there is no header row',
+  },
+  'header-line': {
+    ...text('N', 'table: Read the header row from line N, or 0 for none (default: detected)'),
+    brief: 'Read the header row from line N, or 0 for none',
+  },
+  separator: {
+    ...text('CHAR', 'table: Split the columns at CHAR, or at tab (default: detected)'),
+    brief: 'Split the columns at CHAR, or tab (default: detected)',
+  },
+  quoting: {
+    ...text('MODE', 'table: Read quotes as in csv, or as text with none (default: csv)'),
+    brief: 'Read quotes as in csv (default), or as text with none',
+  },
+  'extra-rows': {
+    ...text(
+      'ACTION',
+      'table: Handle totals, notes and # comments with load or skip (default: reject them)',
+    ),
+    brief: 'Totals and notes: load or skip (default: reject)',
+  },
+  decimal: {
+    ...text('CHAR', 'table: Read numbers with this decimal separator, a period or a comma'),
+    brief: 'Use this decimal separator, a period or a comma',
+  },
+  'date-order': {
+    ...text(
+      'ORDER',
+      'values, table, avro: Read dates such as 1/2/2026 as dmy or mdy (default: detected)',
+    ),
+    brief: 'Read 1/2/2026 as dmy or mdy (default: detected)',
+  },
+  encoding: {
+    ...text(
+      'NAME',
+      'With --format, decode the input, as in windows-1252 (default: UTF-8, or by its byte order mark)',
+    ),
+    brief: 'Decode the input as NAME (default: UTF-8)',
+  },
 } as const
 
 type Options = Readonly<Record<keyof typeof FORMAT_OPTIONS | 'key-separator', string | undefined>>

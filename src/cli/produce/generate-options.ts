@@ -9,17 +9,21 @@ export const GENERATE_OPTIONS = {
   generate: {
     type: 'string',
     value: 'N',
+    heading: 'Generated records',
+    brief: 'Send N records generated from the schema',
     doc: 'Send N records generated from the schema, instead of reading standard input',
   },
   rate: { type: 'string', value: 'N', doc: 'Generate N records per second (default: no limit)' },
   'random-seed': {
     type: 'string',
     value: 'N',
+    brief: 'Generate repeatable records (default: a new seed)',
     doc: 'Generate the same records for the same N and --start-time (default: a new seed)',
   },
   'start-time': {
     type: 'string',
     value: 'TIME',
+    brief: 'Give the first record this time (default: now)',
     doc:
       'Give the first generated record this time: a date, epoch milliseconds, or a duration ago ' +
       'such as 2h (default: each record has the current time)',
@@ -28,6 +32,7 @@ export const GENERATE_OPTIONS = {
     type: 'string',
     multiple: true,
     value: 'FIELD=VALUE',
+    brief: 'Give a field a fixed value (repeatable)',
     doc: 'Give a generated field a fixed value, as in customer.city=Oslo (repeatable)',
   },
   'set-key': { type: 'string', multiple: true, value: 'FIELD=VALUE', doc: 'Like --set, for keys' },
@@ -35,6 +40,7 @@ export const GENERATE_OPTIONS = {
     type: 'string',
     multiple: true,
     value: 'FIELD=TOPIC',
+    brief: 'Fill a field with the keys of TOPIC (repeatable)',
     doc: 'Give a generated field one of the keys of TOPIC, so that the topics join (repeatable)',
   },
 } as const

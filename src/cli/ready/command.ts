@@ -29,6 +29,7 @@ export const readyDeclaration = {
   options: {
     'bootstrap-server': {
       ...CONNECTION_OPTIONS['bootstrap-server'],
+      brief: "Check this broker (default: the configured address, or the project's broker)",
       doc:
         'Check the broker at this address (default: the address configured by the properties ' +
         "file and the environment, or the project's broker)",

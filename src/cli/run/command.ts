@@ -10,7 +10,11 @@ import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { splitCommand } from '../shared/child-command.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { warnOfIgnoredVariables } from '../shared/ignored-variables.ts'
-import { TEST_BROKER_OPTIONS, testBrokerOptions } from '../shared/test-broker-options.ts'
+import {
+  TEST_ADD_ON_OPTIONS,
+  TEST_KAFKA_OPTIONS,
+  testBrokerOptions,
+} from '../shared/test-broker-options.ts'
 import { version } from '../shared/version.ts'
 import { CHAOS_OPTIONS, chaosPlan } from './chaos/chaos-options.ts'
 import { withoutPasswords } from './chaos/repeat-command.ts'
@@ -26,30 +30,23 @@ export const runDeclaration = {
   name: 'run',
   summary:
     'Run a command, such as your tests, with a temporary in-memory broker. The command finds ' +
-    'the broker in KAFKA_BOOTSTRAP_SERVERS. It has the settings and the seed of samsa.yaml. Add --chaos-basic to look for double processing ' +
-    'and lost data',
+    'it in KAFKA_BOOTSTRAP_SERVERS. The broker has the settings and the seed of samsa.yaml',
   operands: ['--', 'COMMAND...'],
   options: {
-    ...TEST_BROKER_OPTIONS,
+    ...TEST_KAFKA_OPTIONS,
     user: {
-      ...TEST_BROKER_OPTIONS.user,
-      doc:
-        'Require SASL authentication and create this user (repeatable). The command gets the ' +
-        "first user's credentials in KAFKA_SASL_USERNAME and KAFKA_SASL_PASSWORD",
+      ...TEST_KAFKA_OPTIONS.user,
+      doc: 'Require SASL and create this user (repeatable)',
     },
     tls: {
       type: 'boolean',
-      doc: 'Require TLS. The command gets the path of the CA certificate in KAFKA_SSL_CA_LOCATION',
+      doc: 'Require TLS, with the CA in KAFKA_SSL_CA_LOCATION',
     },
-    'schema-registry': {
-      type: 'boolean',
-      doc: 'Also start a schema registry. The command gets its URL in SCHEMA_REGISTRY_URL',
-    },
-    mqtt: { type: 'boolean', doc: 'Also open an MQTT port. The command gets its URL in MQTT_URL' },
     env: {
       type: 'string',
       multiple: true,
       value: 'NAME[=TEMPLATE]',
+      brief: "Also set NAME to the broker's address (repeatable)",
       doc:
         "Set the variable NAME to the broker's address, or to TEMPLATE with {servers}, {host}, " +
         "{port}, {registry} (the schema registry's URL), {registry-port}, {mqtt} (the MQTT " +
@@ -57,21 +54,22 @@ export const runDeclaration = {
     },
     shared: {
       type: 'boolean',
+      brief: 'Give all test workers one broker (default: one each)',
       doc:
         'Share one broker among the parallel workers of a test runner such as Jest or ' +
         'pytest-xdist (default: one broker per worker)',
     },
-    ...TESTCONTAINERS_OPTIONS,
-    ...CHAOS_OPTIONS,
     'fail-on-findings': {
       type: 'boolean',
       heading: 'Results',
+      brief: 'Exit with code 1 on probable bugs in your Kafka clients',
       doc:
         'Exit with code 1 if the command passes but the broker reports findings, which are ' +
         'probable bugs in your Kafka clients (default: only print the findings)',
     },
     strict: {
       type: 'boolean',
+      brief: 'Exit with code 1 after a warning',
       doc:
         'Exit with code 1 after a warning: the command used no broker, its commits look wrong, ' +
         'or a hazard changed what it wrote (default: only print the warning)',
@@ -84,25 +82,30 @@ export const runDeclaration = {
     trace: {
       type: 'string',
       value: 'DIR',
+      brief:
+        'Write an HTML timeline of each failed test to DIR. It includes the keys and values of records',
       doc:
         'Write an HTML timeline of each failed test to DIR, or else one of the whole run. It ' +
         'includes the keys and values of records',
     },
+    ...TEST_ADD_ON_OPTIONS,
+    'schema-registry': {
+      type: 'boolean',
+      doc: 'Start a schema registry, and set SCHEMA_REGISTRY_URL',
+      heading: 'Schema registry and MQTT',
+    },
+    mqtt: {
+      type: 'boolean',
+      doc: 'Open an MQTT port, and set MQTT_URL',
+    },
+    ...CHAOS_OPTIONS,
+    ...TESTCONTAINERS_OPTIONS,
   },
   examples: [
     'samsa run -- npm test',
     'samsa run --chaos-basic -- pytest',
-    'samsa run --chaos-basic --spare-readers out --may-repeat out -- pytest',
     'samsa run --topic orders:3 -- pytest -x',
-    'samsa run --port 9092 -- go test ./...',
-    'samsa run --env KAFKA_ADDR -- npm test',
-    'samsa run --user alice:secret --tls -- npm test',
-    'samsa run --trace traces -- npm test',
     'samsa run --testcontainers -- mvn test',
-    'samsa run --chaos --topic orders:3 -- pytest',
-    'samsa run --chaos --accept -- npm test',
-    'samsa run --chaos-quick --strict -- npm test',
-    'samsa run --chaos --may-hold prices:tombstones,duplicates -- pytest',
   ],
 } as const satisfies CommandDeclaration
 

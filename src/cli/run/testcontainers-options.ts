@@ -6,16 +6,18 @@ const DEFAULT_RELAY_IMAGE = 'node:26-alpine'
 export const TESTCONTAINERS_OPTIONS = {
   testcontainers: {
     type: 'boolean',
-    doc:
-      "Replace the containers of Testcontainers' Kafka and Redpanda modules with Samsa brokers, " +
-      'without Docker. The command gets DOCKER_HOST instead of KAFKA_BOOTSTRAP_SERVERS',
+    heading: 'Testcontainers',
+    doc: 'Replace Kafka and Redpanda containers, without Docker',
   },
   'other-containers': {
     type: 'boolean',
+    brief: 'Run all other containers on your Docker or Podman',
     doc: 'With --testcontainers, run all other containers on your Docker or Podman',
   },
   'docker-tcp': {
     type: 'boolean',
+    brief:
+      'Serve the Docker API on a loopback port. Every local user can then control the Kafka containers',
     doc:
       'With --testcontainers, serve the Docker API on a loopback port, for a sandbox that denies ' +
       'Unix sockets. Every local user can then control the Kafka containers',
@@ -24,11 +26,13 @@ export const TESTCONTAINERS_OPTIONS = {
     type: 'string',
     multiple: true,
     value: 'NAME',
+    brief: 'Also replace this image with a broker (repeatable)',
     doc: 'With --testcontainers, also replace this image with a broker (repeatable)',
   },
   'relay-image': {
     type: 'string',
     value: 'NAME',
+    brief: `Relay to Kafka with this image (default: ${DEFAULT_RELAY_IMAGE})`,
     doc: `Connect other containers to Kafka through this Node.js image (default: ${DEFAULT_RELAY_IMAGE})`,
   },
 } as const

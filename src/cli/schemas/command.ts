@@ -35,35 +35,16 @@ export const schemasDeclaration = {
     'schema-registry': {
       type: 'string',
       value: 'URL',
+      brief: "Use this registry (default: the project's)",
       doc:
         'Use this registry, such as https://USER:PASSWORD@HOST:8081 (default: the registry of ' +
         "'samsa run' or of the project's broker)",
-    },
-    schema: {
-      type: 'string',
-      value: 'FILE',
-      actions: WITH_FILE,
-      doc: 'Read the schema from this .avsc, .proto, .json or .avro file',
-    },
-    type: {
-      type: 'string',
-      value: 'avro|protobuf|json',
-      actions: WITH_FILE,
-      doc: "Set the schema's format (default: detected from the file)",
-    },
-    reference: {
-      type: 'string',
-      multiple: true,
-      value: 'NAME=SUBJECT',
-      actions: WITH_FILE,
-      doc:
-        'Resolve NAME (an Avro type, Protobuf import or $ref) to the latest schema of SUBJECT, ' +
-        'or to SUBJECT:VERSION (repeatable, or separated by commas)',
     },
     version: {
       type: 'string',
       value: 'N',
       actions: ['show', 'check', 'delete'],
+      brief: 'Use version N, or latest (default: show the latest, delete all)',
       doc:
         'Use version N, or latest (default: show the latest, check against the versions that the ' +
         'compatibility level covers, delete all)',
@@ -85,14 +66,36 @@ export const schemasDeclaration = {
       doc: 'Remove the schemas for good. Records that use them can no longer be decoded',
     },
     json: { type: 'boolean', doc: 'Print one JSON object per line' },
+    schema: {
+      type: 'string',
+      value: 'FILE',
+      actions: WITH_FILE,
+      brief: 'Read an .avsc, .proto, .json or .avro file',
+      heading: 'Options of register and check',
+      doc: 'Read the schema from this .avsc, .proto, .json or .avro file',
+    },
+    type: {
+      type: 'string',
+      value: 'avro|protobuf|json',
+      actions: WITH_FILE,
+      brief: 'Set the format (default: detected from the file)',
+      doc: "Set the schema's format (default: detected from the file)",
+    },
+    reference: {
+      type: 'string',
+      multiple: true,
+      value: 'NAME=SUBJECT',
+      actions: WITH_FILE,
+      brief: 'Resolve an imported NAME to SUBJECT (repeatable)',
+      doc:
+        'Resolve NAME (an Avro type, Protobuf import or $ref) to the latest schema of SUBJECT, ' +
+        'or to SUBJECT:VERSION (repeatable, or separated by commas)',
+    },
   },
   examples: [
-    'samsa schemas',
     'samsa schemas register orders-value --schema order.avsc',
     'samsa schemas check orders-value --schema order.avsc',
-    'samsa schemas show orders-value --version 1',
     'samsa schemas compatibility orders-value --level FULL',
-    'samsa schemas delete orders-value --version latest',
   ],
   aliases: SCHEMAS_ALIASES,
 } as const satisfies CommandDeclaration

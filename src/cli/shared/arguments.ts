@@ -16,9 +16,14 @@ export interface OptionDeclaration {
   /** The placeholder for the value in the help, such as `FILE`. */
   readonly value?: string
   readonly doc: string
+  /** A shorter text for the help. The reference always has `doc`. */
+  readonly brief?: string
   /** The actions that use the option (default: all). See `checkActionOptions`. */
   readonly actions?: readonly string[]
-  /** Starts a section of the help, which has this option and those after it. */
+  /**
+   * Starts a section of the help, which has this option and those after it. If they all have the
+   * same actions, the heading must name them, because the rows do not.
+   */
   readonly heading?: string
   /** Keeps an option of `samsa start` out of samsa.yaml. The text says what to do instead. */
   readonly notInFile?: string
@@ -153,10 +158,16 @@ function checkOperands(declaration: CommandDeclaration, operands: readonly strin
   }
 }
 
+type Row = readonly [name: string, text: string]
+
 const USAGE = 'Usage: '
+const REFERENCE_LINE = 'See docs/reference/commands.md in the Samsa package for details.\n'
+/** A name that is longer than this is printed on a line of its own. */
+const MAX_NAME_COLUMNS = 30
+const MAX_OPTION_COLUMNS = 24
 
 /** Returns each option as the help shows it, such as `-p, --port N`, with its description. */
-export function optionRows({ options }: CommandDeclaration): (readonly [string, string])[] {
+export function optionRows({ options }: Pick<CommandDeclaration, 'options'>): Row[] {
   return Object.entries(options).map(([option, { short, value, type, ...described }]) => {
     const names = `${short ? `-${short}, ` : ''}--${option}`
     return [type === 'boolean' ? names : `${names} ${value ?? 'VALUE'}`, describeOption(described)]
@@ -174,28 +185,37 @@ export function usageOf({ name, operands, options }: CommandDeclaration): string
 
 /** Returns the help text of a command, including the final line break. */
 export function helpOf(declaration: CommandDeclaration): string {
-  const { summary, actions, examples } = declaration
-  const rows = optionRows(declaration)
+  const { summary, actions, options, examples } = declaration
   const usageLines = wrapText(usageOf(declaration), TERMINAL_COLUMNS - USAGE.length)
   const usageText = usageLines.join(`\n${' '.repeat(USAGE.length)}`)
   const parts = [`${wrapText(`${summary}.`).join('\n')}\n\n${USAGE}${usageText}\n`]
   if (actions) parts.push(`Actions:\n${columns(Object.entries(actions))}`)
-  const sections = Object.values(declaration.options).flatMap(({ heading }, start) =>
-    heading !== undefined || start === 0 ? [{ heading: heading ?? 'Options', start }] : [],
-  )
-  for (const [i, { heading, start }] of sections.entries()) {
-    parts.push(`${heading}:\n${columns(rows.slice(start, sections[i + 1]?.start))}`)
-  }
+  for (const section of optionSections(declaration)) parts.push(section)
   if (examples) parts.push(`Examples:\n${examples.map((line) => `  ${line}\n`).join('')}`)
+  if (Object.values(options).some(({ brief }) => brief !== undefined)) parts.push(REFERENCE_LINE)
   return parts.join('\n')
 }
 
-/** A name that is longer than this is printed on a line of its own. */
-const MAX_NAME_COLUMNS = 30
+function optionSections({ options }: CommandDeclaration): string[] {
+  const all = Object.entries(options)
+  const starts = all.flatMap(([, { heading }], at) => (heading !== undefined || at === 0 ? at : []))
+  return starts.map((start, i) => {
+    const members = all.slice(start, starts[i + 1])
+    const { heading, actions } = members[0]![1]
+    const headingNamesActions =
+      heading !== undefined && members.every(([, one]) => one.actions?.join() === actions?.join())
+    const shown = members.map(([name, option]) => {
+      const doc = option.brief ?? option.doc
+      return [name, { ...option, doc, ...(headingNamesActions && { actions: [] }) }] as const
+    })
+    const rows = optionRows({ options: Object.fromEntries(shown) })
+    return `${heading ?? 'Options'}:\n${columns(rows, 2, MAX_OPTION_COLUMNS)}`
+  })
+}
 
 /** Formats rows of name and description as two aligned, wrapped columns. */
-export function columns(rows: readonly (readonly [string, string])[], indent = 2): string {
-  const fitting = rows.map(([name]) => name.length).filter((width) => width <= MAX_NAME_COLUMNS)
+export function columns(rows: readonly Row[], indent = 2, maxWidth = MAX_NAME_COLUMNS): string {
+  const fitting = rows.map(([name]) => name.length).filter((width) => width <= maxWidth)
   const width = Math.max(0, ...fitting)
   const margin = ' '.repeat(indent + width + 2)
   return rows
@@ -212,5 +232,5 @@ export function describeOption({
   actions,
   doc,
 }: Pick<OptionDeclaration, 'actions' | 'doc'>): string {
-  return actions === undefined ? doc : `${actions.join(', ')}: ${doc}`
+  return actions?.length ? `${actions.join(', ')}: ${doc}` : doc
 }

@@ -18,6 +18,7 @@ export const CONNECTION_OPTIONS = {
     type: 'string',
     short: 'b',
     value: 'HOST:PORT',
+    brief: "Connect to this broker (default: the project's, or localhost:9092 without samsa.yaml)",
     doc:
       'Connect to this broker. Separate several addresses with commas (default: the broker of ' +
       "'samsa run', the project's broker or cluster, or else localhost:9092 unless the project has samsa.yaml)",
@@ -25,6 +26,7 @@ export const CONNECTION_OPTIONS = {
   'command-config': {
     type: 'string',
     value: 'FILE',
+    brief: 'Read TLS and SASL client properties from FILE',
     doc: 'Read TLS and SASL settings, such as security.protocol, from a Java client properties file',
   },
 } as const

@@ -5,6 +5,7 @@ import { usageFailure } from '../../../base/start-failure.ts'
 export const LIKE_OPTION = {
   type: 'string',
   value: 'RELEASE',
+  brief: 'Offer only the APIs of a Kafka release, such as 3.9',
   doc:
     'Limit clients to the API versions and features of the given Apache Kafka release, such ' +
     'as 3.9 (default: no limit)',

@@ -15,46 +15,65 @@ const text = <Value extends string>(value: Value, doc: string) =>
   ({ type: 'string', value, doc }) as const
 
 const MESSAGES = {
-  'value-message': text(
-    'NAME',
-    'Use this Protobuf message type for values (default: the first in the schema)',
-  ),
+  'value-message': {
+    ...text('NAME', 'Use this Protobuf message type for values (default: the first in the schema)'),
+    brief: 'Use this Protobuf message type (default: the first)',
+  },
   'key-message': text('NAME', 'Like --value-message, for keys'),
 } as const
 
 export const READING_OPTIONS = {
-  'schema-registry': text(
-    'URL',
-    'Decode Avro, Protobuf and JSON Schema records with this registry and print them as JSON',
-  ),
-  'value-schema': text(
-    'FILE',
-    'Decode values without a registry, using an .avsc, .proto or Protobuf descriptor file',
-  ),
+  'schema-registry': {
+    ...text(
+      'URL',
+      'Decode Avro, Protobuf and JSON Schema records with this registry and print them as JSON',
+    ),
+    heading: 'Schemas',
+    brief: 'Decode records with this registry, and print JSON',
+  },
+  'value-schema': {
+    ...text(
+      'FILE',
+      'Decode values without a registry, using an .avsc, .proto or Protobuf descriptor file',
+    ),
+    brief: 'Decode values with an .avsc, .proto or descriptor file',
+  },
   'key-schema': text('FILE', 'Like --value-schema, for keys'),
   ...MESSAGES,
   'avro-length-prefix': {
     type: 'boolean',
+    brief: 'Expect a length prefix with the Avro schema "bytes"',
     doc: 'Expect a length prefix before the data of records with the Avro schema "bytes"',
   },
 } as const
 
 export const WRITING_OPTIONS = {
-  'schema-registry': text(
-    'URL',
-    'Read values as JSON and encode them with a schema from this registry (default: the ' +
-      'latest schema of the subject TOPIC-value)',
-  ),
-  'value-schema': text(
-    'FILE',
-    'Encode values with this .avsc, .proto or .json schema, or that of an .avro file. With --schema-registry, the ' +
-      "schema is also registered, and you can pass a schema ID or 'latest' instead of a file",
-  ),
-  'key-schema': text(
-    'FILE',
-    'Like --value-schema, for keys (default: encode JSON objects and arrays with the subject ' +
-      'TOPIC-key if it exists, and send other keys as text)',
-  ),
+  'schema-registry': {
+    ...text(
+      'URL',
+      'Read values as JSON and encode them with a schema from this registry (default: the ' +
+        'latest schema of the subject TOPIC-value)',
+    ),
+    heading: 'Schemas',
+    brief: 'Encode JSON values with a schema from this registry',
+  },
+  'value-schema': {
+    ...text(
+      'FILE',
+      'Encode values with this .avsc, .proto or .json schema, or that of an .avro file. With --schema-registry, the ' +
+        "schema is also registered, and you can pass a schema ID or 'latest' instead of a file",
+    ),
+    brief:
+      'Encode values with this .avsc, .proto or .json schema. With a registry, also register it',
+  },
+  'key-schema': {
+    ...text(
+      'FILE',
+      'Like --value-schema, for keys (default: encode JSON objects and arrays with the subject ' +
+        'TOPIC-key if it exists, and send other keys as text)',
+    ),
+    brief: 'Like --value-schema, for keys',
+  },
   'value-subject': text('NAME', 'Use this subject for values (default: TOPIC-value)'),
   'key-subject': text('NAME', 'Use this subject for keys (default: TOPIC-key)'),
   'value-reference': {
@@ -64,6 +83,7 @@ export const WRITING_OPTIONS = {
         'schema of SUBJECT. Write SUBJECT:VERSION for a specific version (repeatable)',
     ),
     multiple: true,
+    brief: 'Resolve an imported NAME to SUBJECT (repeatable)',
   },
   'key-reference': { ...text('NAME=SUBJECT', 'Like --value-reference, for keys'), multiple: true },
   ...MESSAGES,
@@ -74,7 +94,7 @@ export type SchemaOptions = Partial<
     name: string
     summary: string
     operands: []
-    options: typeof READING_OPTIONS & typeof WRITING_OPTIONS
+    options: Omit<typeof READING_OPTIONS, keyof typeof WRITING_OPTIONS> & typeof WRITING_OPTIONS
   }>['options']
 >
 export type Formats = typeof import('../../addons/registry/bundled-formats.ts')

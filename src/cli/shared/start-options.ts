@@ -11,6 +11,7 @@ export const START_OPTIONS = {
   memory: { type: 'boolean', doc: 'Keep all data in memory and discard it on exit' },
   detach: {
     type: 'boolean',
+    brief: 'Run in the background; return when the broker is ready',
     doc:
       "Run in the background, and return when the broker is ready. See 'samsa status', " +
       "'samsa logs' and 'samsa stop'",
@@ -22,27 +23,34 @@ export const START_OPTIONS = {
     short: 't',
     multiple: true,
     value: 'NAME[:PARTITIONS]',
+    brief: 'Create a missing topic (repeatable, default: 1 partition)',
     doc: 'Create this topic if it does not exist, with 1 partition by default (repeatable)',
     notInFile: 'Declare topics in seed.yaml, and name its folder with the key seed.',
   },
   seed: {
     type: 'string',
     value: 'DIR',
+    brief: 'Load topics, records and more from a seed folder',
     doc: 'Load topics, records, schemas, users, ACLs and group offsets from a seed folder',
   },
   secure: {
     type: 'boolean',
+    brief: 'Add a listener that requires TLS and a password',
     doc: 'Add a listener that requires TLS and a password, and print the client settings for it',
     notInFile: "Its listener accepts other machines, so use 'samsa start --secure'.",
   },
   'mqtt-port': {
     type: 'string',
     value: 'N',
+    brief: 'Store the messages of MQTT clients on port N as records',
+    heading: 'MQTT',
     doc: 'Accept MQTT clients on port N and store their messages as records',
   },
   'mqtt-host': {
     type: 'string',
     value: 'HOST',
+    brief:
+      "Open only the MQTT port on HOST, or on all IPv4 addresses with 0.0.0.0 (default: the Kafka listener's)",
     doc:
       'Open only the MQTT port on this address of the machine, or on all IPv4 addresses with ' +
       "0.0.0.0 (default: the Kafka listener's address)",
@@ -51,6 +59,7 @@ export const START_OPTIONS = {
     type: 'string',
     multiple: true,
     value: 'URL',
+    brief: 'Allow WebSockets from this origin (repeatable)',
     doc:
       'Allow web pages from this origin, such as https://example.com, to open WebSockets to ' +
       'the MQTT port (repeatable). Pages from localhost are always allowed',
@@ -59,6 +68,7 @@ export const START_OPTIONS = {
   'schema-registry-port': {
     type: 'string',
     value: 'N',
+    heading: 'Other services',
     doc: 'Serve a schema registry on port N, usually 8081',
   },
   'rest-port': {
@@ -69,6 +79,7 @@ export const START_OPTIONS = {
   'rest-protobuf-json': {
     type: 'string',
     value: 'FORM',
+    brief: "Set the REST proxy's Protobuf form (only: standard)",
     doc:
       'Return Protobuf records from the REST proxy in the standard JSON form, with camelCase ' +
       'names and 64-bit integers as strings. FORM must be standard (default: standard)',
@@ -76,6 +87,7 @@ export const START_OPTIONS = {
   'control-port': {
     type: 'string',
     value: 'N',
+    brief: 'Serve the control API (resets and faults) on port N',
     doc:
       'Serve the HTTP control API on port N, so that tests can reset the broker and inject ' +
       'faults',
@@ -84,6 +96,8 @@ export const START_OPTIONS = {
   'log-level': {
     type: 'string',
     value: 'LEVEL',
+    brief: 'Log at debug, info (default), warn or error',
+    heading: 'Logging and compatibility',
     doc: 'Log at this level: debug, info, warn or error (default: info)',
   },
   'log-format': {

@@ -3,6 +3,8 @@ import type { CommandDeclaration } from '../shared/arguments.ts'
 import { START_OPTIONS } from '../shared/start-options.ts'
 import { START_ALIASES } from './aliases.ts'
 
+const { override, 'strict-config': strictConfig, like, ...others } = START_OPTIONS
+
 export const startDeclaration = {
   name: 'start',
   summary:
@@ -10,17 +12,18 @@ export const startDeclaration = {
     "are not given come from the project's samsa.yaml, unless you pass --data-dir or a " +
     'properties file',
   operands: ['[server.properties]'],
-  options: START_OPTIONS,
+  options: {
+    ...others,
+    port: { ...others.port, brief: 'Listen on port N, or a free one for 0 (default: 9092)' },
+    'data-dir': { ...others['data-dir'], brief: 'Store the data in DIR (default: ./samsa-data)' },
+    set: { ...others.set, brief: 'Set a configuration key (repeatable)' },
+    like,
+    override: { ...override, brief: 'Like --set, but only warn of an unknown key' },
+    'strict-config': strictConfig,
+  },
   examples: [
-    'samsa start',
+    'samsa start --detach --topic orders:3 --topic payments',
     'samsa start config/server.properties --port 19092',
-    'samsa start --memory --set num.partitions=3',
-    'samsa start --detach',
-    'samsa start --topic orders:3 --topic payments',
-    'samsa start --seed ./seed',
-    'samsa start --secure',
-    'samsa start --like 3.9',
-    'samsa start --schema-registry-port 8081',
     "samsa start --mqtt-port 1883 --route 'vehicles/+/obd => obd key={1}'",
   ],
   aliases: START_ALIASES,

@@ -62,3 +62,20 @@ test('the help shows usage and aligned options', () => {
       '  --night            Sails in the dark.\n',
   )
 })
+
+test('the help groups options, prefers their brief text, and then names the reference', () => {
+  const options = {
+    speed: { type: 'boolean', actions: ['race'], doc: 'Go fast, in detail', brief: 'Go fast' },
+    'a-name-that-is-much-too-long': { type: 'boolean', doc: 'Wrap' },
+    rope: { type: 'boolean', heading: 'Options of moor', actions: ['moor'], doc: 'Tie up' },
+  } as const
+  expect(
+    helpOf({ ...declaration, options })
+      .split('\n\n')
+      .slice(2),
+  ).toEqual([
+    'Options:\n  --speed  race: Go fast\n  --a-name-that-is-much-too-long\n           Wrap',
+    'Options of moor:\n  --rope  Tie up',
+    'See docs/reference/commands.md in the Samsa package for details.\n',
+  ])
+})

@@ -12,42 +12,59 @@ import { DEFAULT_ACCEPTED_FILE } from './accepted-file.ts'
 export const CHAOS_OPTIONS = {
   'chaos-basic': {
     type: 'boolean',
-    heading: 'Chaos runs',
-    doc:
-      'Start here. Run the command normally, then with a redelivered record, then with a ' +
-      'failed send. Exit with code 1 if a round fails; see docs/guides/chaos.md',
+    heading: 'Chaos runs find double processing and lost data (see docs/guides/chaos.md)',
+    doc: 'Start here: redeliver a record, then fail a send',
   },
   chaos: {
     type: 'boolean',
-    doc:
-      'Run the command once normally, then once for each of these hazards (simulated delivery ' +
-      'problems): redeliver, lost-ack, two variants of skew, and gaps',
+    doc: 'Run once per hazard (simulated delivery problem)',
   },
   'chaos-quick': {
     type: 'boolean',
-    doc:
-      'Like --chaos, but run all hazards except redeliver together, and one by one only if ' +
-      'something new fails',
+    doc: 'Like --chaos, but combine most hazards in one round',
   },
   'chaos-only': {
     type: 'string',
     multiple: true,
     value: 'HAZARD,...',
+    brief: 'Run only these hazards, such as failed-send,gaps',
     doc: 'Like --chaos, but run only the listed hazards, such as failed-send,gaps (repeatable)',
   },
   'chaos-topic': {
     type: 'string',
     multiple: true,
     value: 'TOPIC',
+    brief: 'Limit hazards to this topic (repeatable)',
     doc:
       'Simulate delivery problems only for this topic. In TOPIC, * matches any text and ? ' +
       'matches one character (repeatable; default: all topics)',
+  },
+  accept: {
+    type: 'boolean',
+    brief: 'Accept the present failures in later chaos runs',
+    doc:
+      'Record the tests whose assertions fail under a hazard, so that later chaos runs fail ' +
+      'only on something new',
+  },
+  'accept-file': {
+    type: 'string',
+    value: 'FILE',
+    brief: `Store accepted tests (default: ${DEFAULT_ACCEPTED_FILE})`,
+    doc: `Keep the accepted tests in FILE (default: ${DEFAULT_ACCEPTED_FILE})`,
+  },
+  'no-probes': {
+    type: 'boolean',
+    brief: 'Load nothing into test runners; judge by exit code',
+    doc:
+      'Load nothing into test runners during a chaos run. Rounds are then judged only by the ' +
+      "command's exit code",
   },
   'spare-readers': {
     type: 'string',
     multiple: true,
     value: 'TOPIC',
-    heading: 'Describe your tests and topics to a chaos run',
+    heading: 'Describe your tests to a chaos run (repeatable; * and ? are wildcards)',
+    brief: 'Exempt every group that subscribes to TOPIC',
     doc:
       "Exempt every group that subscribes to TOPIC, such as the tests' readers of an output. " +
       'TOPIC may contain * and ? (repeatable)',
@@ -56,12 +73,14 @@ export const CHAOS_OPTIONS = {
     type: 'string',
     multiple: true,
     value: 'GROUP',
+    brief: 'Exempt this consumer group',
     doc: 'Exempt this consumer group. GROUP may contain * and ? (repeatable)',
   },
   'may-repeat': {
     type: 'string',
     multiple: true,
     value: 'TOPIC',
+    brief: 'Declare that TOPIC is written at least once',
     doc:
       'Declare that TOPIC is written at least once. Exempt readers do not see the copies that ' +
       'a hazard causes. TOPIC may contain * and ? (repeatable)',
@@ -70,6 +89,7 @@ export const CHAOS_OPTIONS = {
     type: 'string',
     multiple: true,
     value: 'CLIENT_ID',
+    brief: "Exempt this client, such as a test's own producer",
     doc:
       "Do not simulate delivery problems for this client, such as a test's own producer or " +
       'consumer. In the ID, * matches any text and ? matches one character (repeatable)',
@@ -78,6 +98,7 @@ export const CHAOS_OPTIONS = {
     type: 'string',
     multiple: true,
     value: 'TOPIC',
+    brief: 'Exempt this topic, and do not compare its records',
     doc:
       'Do not simulate delivery problems for this topic, and do not compare its records. ' +
       'TOPIC may contain * and ? (repeatable)',
@@ -86,26 +107,10 @@ export const CHAOS_OPTIONS = {
     type: 'string',
     multiple: true,
     value: 'TOPIC:KIND,...',
+    brief: 'Inject tombstones, duplicates or malformed records',
     doc:
       'Add a chaos round that injects KIND (tombstones, duplicates or malformed) into TOPIC. ' +
       'Use it for topics that may contain such records. TOPIC may contain * and ? (repeatable)',
-  },
-  accept: {
-    type: 'boolean',
-    doc:
-      'Record the tests whose assertions fail under a hazard, so that later chaos runs fail ' +
-      'only on something new',
-  },
-  'accept-file': {
-    type: 'string',
-    value: 'FILE',
-    doc: `Keep the accepted tests in FILE (default: ${DEFAULT_ACCEPTED_FILE})`,
-  },
-  'no-probes': {
-    type: 'boolean',
-    doc:
-      'Load nothing into test runners during a chaos run. Rounds are then judged only by the ' +
-      "command's exit code",
   },
 } as const satisfies CommandDeclaration['options']
 

@@ -14,6 +14,7 @@ export const CONSOLE_OPTIONS = {
   'console-port': {
     type: 'string',
     value: 'N',
+    brief: 'Serve the web console on port N (default: 8092)',
     doc: 'Serve the web console on port N (default: 8092, or the next free port)',
   },
   'no-console': { type: 'boolean', doc: 'Disable the web console' },

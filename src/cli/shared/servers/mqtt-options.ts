@@ -8,6 +8,8 @@ export const ROUTE_OPTIONS = {
     short: 'r',
     multiple: true,
     value: 'ROUTE',
+    brief:
+      "Add a route, such as 'sensors/# => readings' (repeatable, default: all to the topic 'mqtt')",
     doc:
       "Add a route (repeatable, default: send all MQTT messages to the Kafka topic 'mqtt'). " +
       "For example, 'sensors/# => readings' sends MQTT messages to the Kafka topic " +
@@ -18,6 +20,7 @@ export const ROUTE_OPTIONS = {
   'dead-letter-topic': {
     type: 'string',
     value: 'TOPIC',
+    brief: `Store unconvertible MQTT messages in TOPIC (default: ${DEFAULT_DEAD_LETTER_TOPIC})`,
     doc:
       'Use this Kafka topic for MQTT messages that a route cannot convert to records (default: ' +
       `${DEFAULT_DEAD_LETTER_TOPIC})`,
