@@ -5,8 +5,7 @@ import type { Clock } from '../../base/clock.ts'
 
 /**
  * Sending this much takes about a third of a millisecond, mostly in the kernel. With four times as
- * much, the p99 produce latency was 1.4 times as high while other clients read old records
- * (bench/README.md).
+ * much, the p99 produce latency was 1.4 times as high while other clients read old records.
  */
 export const FILE_BYTES_PER_TICK = 1024 * 1024
 
