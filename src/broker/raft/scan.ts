@@ -100,6 +100,8 @@ interface ScanState {
  * Version 0.2.0 named a snapshot after the current epoch if it ended with a control record. That
  * record has the true epoch, and if the log starts after it, the next batch gives an upper bound.
  * An earlier epoch in any other batch means that the log has diverged from a downloaded snapshot.
+ * If a log that passes has diverged after all, its node cannot win an election. It downloads the
+ * snapshot again, or stops if the leader asks it to truncate into the snapshot.
  */
 function maxSnapshotEpoch(batch: BatchView, endOffset: number): number {
   const isLastRecord = batch.isControl && batch.nextOffset === endOffset
