@@ -3,6 +3,7 @@ import { Kafka, logLevel } from 'kafkajs'
 import { expect, onTestFinished, test } from 'vitest'
 import { begin, run } from '../../support/command-line.ts'
 import { stablePort } from '../../support/port.ts'
+import { stepUntil } from '../../support/until.ts'
 
 const PATIENT = { timeout: 100_000, interval: 10 }
 
@@ -61,11 +62,11 @@ test('each event has its name, its fields and the level info', async () => {
   await topics('create orders')
   await topics('alter orders --config segment.ms=1')
   await producer.connect()
-  for (const timestamp of [Date.now(), Date.now() + 1000]) {
-    await producer.send({
-      topic: 'orders',
-      messages: [{ value: 'tea', timestamp: `${timestamp}` }],
-    })
+  for (const value of ['tea', 'coffee']) {
+    await producer.send({ topic: 'orders', messages: [{ value }] })
+    // The next record must arrive more than segment.ms after this one.
+    const sentAt = Date.now()
+    await stepUntil(() => Date.now() > sentAt + 2)
   }
   // kafkajs deletes records only in a topic that it has looked up.
   await admin.fetchTopicOffsets('orders')
