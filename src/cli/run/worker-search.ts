@@ -64,7 +64,10 @@ export class WorkerSearch implements Programs {
     const { promise: released, resolve: release } = Promise.withResolvers<void>()
     this.#waiting.add(release)
     try {
-      const found = await Promise.race([this.#programs.behind(connection), released])
+      const found = await Promise.race([
+        this.#programs.behind(connection),
+        released.then(() => undefined),
+      ])
       if (found !== undefined && this.#state === 'untried') this.#state = 'working'
       return found ?? []
     } catch (error) {

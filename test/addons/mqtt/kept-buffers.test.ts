@@ -22,7 +22,13 @@ test('every buffer of a kept message has its own memory', async () => {
   onTestFinished(() => void vi.restoreAllMocks())
   const on = await start(ROUTES)
   const properties = { correlationData: Buffer.from('id'), userProperties: { unit: 'C' } }
-  const will = { topic: 'in/will', payload: Buffer.from('gone'), qos: 1, retain: true, properties }
+  const will = {
+    topic: 'in/will',
+    payload: Buffer.from('gone'),
+    qos: 1 as const,
+    retain: true,
+    properties,
+  }
   const device = await on.device().connect('device', { protocolVersion: 5, will })
   await device.subscribe('#')
   const message = { cmd: 'publish', qos: 1, retain: true, dup: false, properties } as const
