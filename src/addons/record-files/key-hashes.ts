@@ -1,7 +1,7 @@
 // Works out from the partitions of a source's keys which partitioner their producers use.
 import { type Partitioner, PARTITIONERS, partitionOfKey } from '../../client/partitioner.ts'
 
-export const NO_HASH_FITS = `None of the hashes ${PARTITIONERS.join(', ')} explains the partitions of the keys in the source`
+export const NO_HASH_FITS = `None of the hashes ${PARTITIONERS.join(', ')} explains the partitions of the keys in the source, which may have gained partitions`
 
 export class KeyHashes {
   #fitting: readonly Partitioner[] = PARTITIONERS
