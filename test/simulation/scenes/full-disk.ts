@@ -1,7 +1,7 @@
 // Ends a run on one node with a full disk, which retention has to free.
 import { randomBelow, randomOf } from '../../../base/random.ts'
 import { leftoverFile } from '../../../src/simulation/checks/clean-up.ts'
-import { batchOf, START_TIME } from '../../../src/simulation/clients/batches.ts'
+import { batchOf } from '../../../src/simulation/clients/batches.ts'
 import { SimulatedClient } from '../../../src/simulation/clients/client.ts'
 import { writeBatch } from '../clients/write-batch.ts'
 import type { SceneContext, WaitUntil } from './scene.ts'
@@ -13,7 +13,9 @@ export async function expireOnFullDisk(stage: SceneContext, until: WaitUntil): P
   const { cluster, nodes, seed, preparation } = stage
   const random = randomOf(seed, 'full disk')
   await preparation.createTopic(TOPIC, 1, {
-    'retention.ms': `${Math.ceil(cluster.clock.now()) - START_TIME + 10_000}`,
+    // The records expire after ten seconds, whether they age by their timestamp or their arrival.
+    'message.timestamp.type': 'LogAppendTime',
+    'retention.ms': '10000',
     ...(randomBelow(random, 3) === 0 && { 'internal.segment.bytes': '200' }),
   })
   const client = new SimulatedClient(cluster, WRITER, TOPIC, nodes)
