@@ -24,7 +24,7 @@ export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
   'Add `"keySchema": null` to a record whose JSON key must stay plain,': [
     'names: samsa produce --key-schema VALUE has the default "encode JSON objects and arrays with the subject TOPIC-key if it exists, and send other keys as text" instead of "send keys as text"',
   ],
-  'Pass `--partitioner` to copy a dump with a custom partitioner into another partition count.': [
+  'Pass `--partitioner` if a copy into another partition count reports "None of the hashes".': [
     `names: samsa produce --partitioner VALUE has the default "the hash that a dump's keys prove, or murmur2" instead of "murmur2"`,
   ],
 }
