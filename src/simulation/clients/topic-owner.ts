@@ -217,7 +217,9 @@ export class TopicOwner {
     const draft = () => ({ topics, timeoutMs: 3000 })
     client.call(client.anyNode(), { api: DeleteTopics, draft }, (response) => {
       const errorCode = response?.responses[0]?.errorCode
-      if (errorCode === errors.NONE || errorCode === errors.UNKNOWN_TOPIC_ID) done()
+      // A stalled controller that was replaced may never have known the topic.
+      const isGone = this.#options.committedId() !== this.#deletedId
+      if (errorCode === errors.NONE || (errorCode === errors.UNKNOWN_TOPIC_ID && isGone)) done()
       else client.later(() => this.#delete(done))
     })
   }
