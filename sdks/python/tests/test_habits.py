@@ -26,7 +26,7 @@ def test_a_failed_test_is_told_that_only_kafka_resets(project: Project) -> None:
 
             def test_b(self):
                 self.kafka.produce("orders", "b")
-                assert self.kafka.wait_for("orders").value == "b"
+                assert self.kafka.wait_for("orders", count=1).value == "b"
     """
     project.write("test_a.py", source.format(fix=""))
     output = project.run(*PYTEST, code=1)
