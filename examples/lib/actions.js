@@ -10,6 +10,9 @@ const PRESSABLE = 'button, [type=checkbox]'
  * Calls `act(fields, trail, id)` when the form is submitted. The form needs an <ol class="trail">,
  * in which `trail` shows the steps, and the error if `act` rejects.
  *
+ * In HTML, the form's button must start disabled. Until this script has loaded, the browser would
+ * otherwise submit the form itself, and put its fields into the address.
+ *
  * `id` identifies the action for the server. After a lost response, nobody knows whether the action
  * has happened. If the user then submits the same fields again, they get the same ID, so that the
  * server can recognize the retry. The first step in the trail marks the outcome as known.
@@ -40,6 +43,7 @@ export function onSubmit(form, act) {
     }
     trail.end()
   })
+  form.querySelector('button.primary')?.removeAttribute('disabled')
 }
 
 /**

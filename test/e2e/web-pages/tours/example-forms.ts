@@ -1,5 +1,6 @@
 // Checks that each form of an example acts once, and only on what its user saw. The checks know no
 // form by name, so they also cover a new one.
+import assert from 'node:assert/strict'
 import type { Page } from 'playwright-core'
 import { actsOnce } from './forms.ts'
 
@@ -12,6 +13,30 @@ export async function buttonsActOnce(page: Page): Promise<void> {
     if (!names.has(name)) await actsOnce(button)
     names.add(name)
   }
+}
+
+/**
+ * Reloads the page with its script held back, and submits each form that needs the script. The
+ * browser must not submit it instead, which would put its fields into the address.
+ */
+export async function formsWaitForScript(page: Page): Promise<void> {
+  const address = page.url()
+  const script = Promise.withResolvers<void>()
+  await page.route('**/page.js', (route) => script.promise.then(() => route.fallback()))
+  await page.reload({ waitUntil: 'commit' })
+  await page.waitForFunction(() => document.readyState !== 'loading')
+  const fields = await page.locator('form:not([action]) input[required]:enabled').all()
+  for (const field of fields) {
+    const value = await field.inputValue()
+    await field.fill('secret')
+    await field.press('Enter')
+    assert.equal(page.url(), address)
+    await field.fill(value)
+  }
+  script.resolve()
+  await page.waitForLoadState()
+  await page.unroute('**/page.js')
+  assert.equal(page.url(), address)
 }
 
 /**

@@ -8,7 +8,7 @@ import { openWallet, printedKey } from '../../package/systems/crypto.ts'
 import type { Run } from '../../package/systems/run.ts'
 import { logInOnPage } from '../../package/systems/vehicles.ts'
 import { auditFully, auditStyles, shows, WAIT_MS } from './audit.ts'
-import { buttonsActOnce, watchVersions } from './example-forms.ts'
+import { buttonsActOnce, formsWaitForScript, watchVersions } from './example-forms.ts'
 import { doubleClick, loseNextResponse, submitsOnce, submitsOnceByKey } from './forms.ts'
 import { readTable, showsRows } from './tables.ts'
 import type { Setting, Tour } from './tour.ts'
@@ -299,6 +299,7 @@ function exampleTour(command: string, use: Use): Tour {
 function liveTour(command: string, use: Use): Tour {
   const [name] = command.split(' ')
   return exampleTour(command, async (page, run, expectStatus) => {
+    await formsWaitForScript(page)
     await page.getByText('Live', { exact: true }).waitFor()
     await buttonsActOnce(page)
     await use(page, run, expectStatus)
