@@ -256,8 +256,11 @@ export class Cluster {
     node.network.onGraceEnded = ({ unsent, remote }) => {
       const isHealthy = node.wellSince !== Infinity
       if (unsent > 0 || !isHealthy) return
-      const client = this.wires.owners.get(remote.port) ?? 'unknown'
-      this.#slowStop = new Error(`stopping node ${id} left a request of host ${client} waiting`)
+      const client = this.wires.owners.get(remote.port)
+      // A client cannot close its end of the connection while its link is cut.
+      if (client !== undefined && this.wires.isCut(client, id)) return
+      const host = client ?? 'unknown'
+      this.#slowStop = new Error(`stopping node ${id} left a request of host ${host} waiting`)
     }
     node.broker!.stop(ending).then(
       () => {
