@@ -85,7 +85,7 @@ export const FORMAT_OPTIONS = {
       'NAME',
       'With --format, decode the input, as in windows-1252 (default: UTF-8, or by its byte order mark)',
     ),
-    brief: 'Decode the input as NAME (default: UTF-8)',
+    brief: 'With --format, decode from NAME (default: UTF-8)',
   },
 } as const
 

@@ -17,7 +17,7 @@ export const GENERATE_OPTIONS = {
   'random-seed': {
     type: 'string',
     value: 'N',
-    brief: 'Generate repeatable records (default: a new seed)',
+    brief: 'Repeat the records of the same N and --start-time',
     doc: 'Generate the same records for the same N and --start-time (default: a new seed)',
   },
   'start-time': {

@@ -69,7 +69,8 @@ export const runDeclaration = {
     },
     strict: {
       type: 'boolean',
-      brief: 'Exit with code 1 after a warning',
+      brief:
+        'Exit with code 1 if the command used no broker, its commits look wrong, or a hazard changed what it wrote',
       doc:
         'Exit with code 1 after a warning: the command used no broker, its commits look wrong, ' +
         'or a hazard changed what it wrote (default: only print the warning)',

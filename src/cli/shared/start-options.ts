@@ -35,8 +35,8 @@ export const START_OPTIONS = {
   },
   secure: {
     type: 'boolean',
-    brief: 'Add a listener that requires TLS and a password',
-    doc: 'Add a listener that requires TLS and a password, and print the client settings for it',
+    brief: 'Accept other machines too, with TLS and a password',
+    doc: 'Add a listener on all interfaces that requires TLS and a password, and print the client settings for it',
     notInFile: "Its listener accepts other machines, so use 'samsa start --secure'.",
   },
   'mqtt-port': {

@@ -17,7 +17,10 @@ export const CHAOS_OPTIONS = {
   },
   chaos: {
     type: 'boolean',
-    doc: 'Run once per hazard (simulated delivery problem)',
+    brief: 'Run the hazards redeliver, lost-ack, skew and gaps',
+    doc:
+      'Run the command once normally, then once for each of these hazards (simulated delivery ' +
+      'problems): redeliver, lost-ack, two variants of skew, and gaps',
   },
   'chaos-quick': {
     type: 'boolean',
@@ -41,7 +44,7 @@ export const CHAOS_OPTIONS = {
   },
   accept: {
     type: 'boolean',
-    brief: 'Accept the present failures in later chaos runs',
+    brief: 'Accept failed assertions in later chaos runs',
     doc:
       'Record the tests whose assertions fail under a hazard, so that later chaos runs fail ' +
       'only on something new',
