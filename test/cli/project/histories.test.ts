@@ -86,7 +86,7 @@ test.for(seedsOf(1, 4, 1))('history %d', async (seed, context) => {
     const stored = await project.values('t')
     expect(stored, story).toEqual(expect.arrayContaining(kept))
     kept = stored
-    const warnings = (out + error).match(/run: \S*samsa reset/g) ?? []
+    const warnings = (out + error).match(/run: \S*samsa(\.cjs)? reset/g) ?? []
     expect(warnings.length, story).toBeLessThanOrEqual(line === 'reset --yes' ? 0 : 1)
     if (code === 0 && warnings.length === 0)
       await expectDeclaredState(project, declared, stored, line)
