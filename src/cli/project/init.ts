@@ -40,6 +40,9 @@ const EXAMPLE_SEED = `# The topics, records and schemas of this project.
 # # With this schema file in this folder, the values of orders are stored as Avro.
 # # schemas:
 # #   orders-value: order.avsc
+
+# # To load a CSV file from this folder, add it to the records of a topic:
+# #   - { file: orders.csv, format: table, keyField: id }
 `
 
 export async function init(context: CommandContext, words: readonly string[]): Promise<number> {
