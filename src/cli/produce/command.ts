@@ -15,7 +15,7 @@ import type { CommandContext } from '../shared/context.ts'
 import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { shellWord } from '../shared/hints.ts'
 import { pairOption } from '../shared/option-values.ts'
-import { WRITING_OPTIONS } from '../shared/record-schemas.ts'
+import { hasSchemaFile, isForRegistry, WRITING_OPTIONS } from '../shared/record-schemas.ts'
 import { sendInput } from '../shared/send-input.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
 import { PRODUCE_ALIASES } from './aliases.ts'
@@ -56,7 +56,7 @@ export const produceDeclaration = {
     },
     json: {
       type: 'boolean',
-      brief: "Read records as 'samsa consume --json' prints them",
+      brief: `Read records as 'samsa consume --json' prints them. A "value" of null is a tombstone`,
       doc:
         "Read each line as a JSON record, as 'samsa consume --json' prints it, and keep its key, " +
         'value, headers, timestamp, schemas and, if the topic fits its source, its partition',
@@ -94,8 +94,10 @@ export const produceDeclaration = {
     ...WRITING_OPTIONS,
     raw: {
       type: 'boolean',
-      brief: "Keep a dump's schema IDs, even from another registry",
-      doc: "Keep the schema IDs in a dump's keys and values, even if it is from another registry",
+      brief: "Keep a dump's schema IDs, and add none for a schema file",
+      doc:
+        "Keep the schema IDs in a dump's keys and values, even if it is from another registry. " +
+        "With a schema file, do not use the project's registry, and write no schema ID",
     },
     ...GENERATE_OPTIONS,
   },
@@ -213,16 +215,25 @@ function senderOptions({ random }: CommandContext, options: Options, unit: 'line
 
 /**
  * The broker's own registry stands in for --schema-registry if an option needs one. Without such
- * an option, it is only implied. A schema file alone is used without a registry.
+ * an option, it is only implied, and values need no schema.
  */
 async function withOwnRegistry(context: CommandContext, options: Options) {
-  const hasSchema = options['schema-registry'] ?? options['value-schema'] ?? options['key-schema']
-  if (hasSchema !== undefined) return { options }
+  const isBare = (schema: string | undefined) =>
+    schema !== undefined && (options.raw || !isForRegistry(schema))
+  const hasBareSchema = isBare(options['value-schema']) || isBare(options['key-schema'])
+  if (options['schema-registry'] !== undefined || hasBareSchema) return { options }
   const url = await ownRegistryUrl(context, options)
-  const needing = ['generate', 'value-subject', 'key-subject', 'value-message'] as const
+  const needing = [
+    'generate',
+    'value-schema',
+    'value-subject',
+    'key-subject',
+    'value-message',
+  ] as const
   if (needing.some((name) => options[name] !== undefined))
     return { options: { ...options, 'schema-registry': url } }
-  return { options, impliedRegistry: options.format === 'lines' ? undefined : url }
+  const isPlain = options.format === 'lines' && !hasSchemaFile(options)
+  return { options, impliedRegistry: isPlain ? undefined : url }
 }
 
 /** Returns a function that applies --partition and --header to a record. */

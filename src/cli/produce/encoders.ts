@@ -41,7 +41,7 @@ export interface UnregisteredSchema {
 interface Settings {
   readonly topic: string
   readonly options: SchemaOptions
-  /** The URL of the broker's own registry, if no option has asked for a schema. */
+  /** The URL of the broker's own registry, if no option has asked for a value schema. */
   readonly impliedRegistry: string | undefined
   /** Whether the input can be a dump, whose records bring their own schemas. */
   readonly mayBeDump?: boolean
@@ -59,8 +59,8 @@ const NO_REGISTRY =
  */
 export async function openEncoders(context: CommandContext, settings: Settings): Promise<Encoders> {
   const { topic, impliedRegistry } = settings
-  const options =
-    impliedRegistry === undefined ? settings.options : { 'schema-registry': impliedRegistry }
+  const url = impliedRegistry ?? settings.options['schema-registry']
+  const options = { ...settings.options, 'schema-registry': url }
   const opened = await openSchemas(context, options)
   if (opened?.connect === undefined) {
     const writerOf = (part: Part) => opened && fileCodec(context, opened.formats, options, part)

@@ -11,7 +11,7 @@ import type { Client, ConsumedRecord } from '../../client/index.ts'
 import type { DecodedField } from '../../client/records/record-json.ts'
 import { RecordView } from '../../client/records/record-view.ts'
 import type { CommandContext } from './context.ts'
-import { fileCodec, openSchemas, type SchemaOptions } from './record-schemas.ts'
+import { fileCodec, hasSchemaFile, openSchemas, type SchemaOptions } from './record-schemas.ts'
 
 export interface ShownRecord extends ConsumedRecord {
   readonly decoded?: Readonly<Record<Part, DecodedField | undefined>>
@@ -56,7 +56,8 @@ export async function recordReader(
 ): Promise<RecordReader> {
   if (options.keepsBytes && filter === undefined) return plainReader(context, filter, false)
   const open = () => openReader(context, options, showsKeys, filter)
-  const isLazy = options.isImplied && options['schema-registry'] !== undefined
+  const isLazy =
+    options.isImplied && options['schema-registry'] !== undefined && !hasSchemaFile(options)
   return isLazy ? lazyReader(plainReader(context, filter, false), open) : open()
 }
 

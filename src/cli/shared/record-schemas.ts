@@ -34,7 +34,7 @@ export const READING_OPTIONS = {
   'value-schema': {
     ...text(
       'FILE',
-      'Decode values without a registry, using an .avsc, .proto or Protobuf descriptor file',
+      'Decode values that have no schema ID, using an .avsc, .proto or Protobuf descriptor file',
     ),
     brief: 'Decode values with an .avsc, .proto or descriptor file',
   },
@@ -60,7 +60,7 @@ export const WRITING_OPTIONS = {
   'value-schema': {
     ...text(
       'FILE',
-      'Encode values with this .avsc, .proto or .json schema, or that of an .avro file. With --schema-registry, the ' +
+      'Encode values with this .avsc, .proto or .json schema, or that of an .avro file. With a registry, the ' +
         "schema is also registered, and you can pass a schema ID or 'latest' instead of a file",
     ),
     brief:
@@ -101,6 +101,15 @@ export type Formats = typeof import('../../addons/registry/bundled-formats.ts')
 
 export const SCHEMA_ID = /^\d{1,9}$/
 
+/** Whether a registry can use this value of --value-schema. It cannot store a descriptor file. */
+export function isForRegistry(schema: string): boolean {
+  return isSchemaText(schema) || schema === 'latest' || SCHEMA_ID.test(schema)
+}
+
+export function hasSchemaFile(options: SchemaOptions): boolean {
+  return (options['value-schema'] ?? options['key-schema']) !== undefined
+}
+
 /** Checks the schema options. Returns undefined if none is given. Rejects with StartFailure. */
 export async function openSchemas(
   context: CommandContext,
@@ -121,7 +130,7 @@ export async function openSchemas(
       throw usageFailure(`--${part}-message requires --${part}-schema or --schema-registry.`)
     }
   }
-  if ((url ?? options['value-schema'] ?? options['key-schema']) === undefined) return undefined
+  if (url === undefined && !hasSchemaFile(options)) return undefined
   const formats = await import('../../addons/registry/bundled-formats.ts')
   if (url === undefined) return { formats, connect: undefined }
   return { formats, connect: await registryConnector(context, formats, url) }
