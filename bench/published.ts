@@ -1,6 +1,7 @@
 // The published run: its workloads, their peers, and their sections in docs/performance.md. No text
 // here may state a result, because it is reused for every run.
 import { LIBRARY_WORKLOADS } from './libraries/options.ts'
+import { WARM_UP_SECONDS } from './libraries/turns.ts'
 import type { LibraryWorkload } from './libraries/workload.ts'
 import type { Contender } from './results.ts'
 import type { Workload } from './workload.ts'
@@ -63,6 +64,15 @@ last few megabytes, in memory.`,
     text: "librdkafka's mock broker writes no log.",
   },
   {
+    title: 'Stream processing',
+    // No two of these share their processes, so each gets the full warm-up.
+    entries: ['filter-map', 'eos-memory-cached', 'count-disk-cached', 'join-disk'].map((name) => ({
+      name: `streams-${name}`,
+    })),
+    text: `Each library runs one thread, on the same broker, and first repeats the workload for ${WARM_UP_SECONDS.streams} seconds.
+The [benchmark's README](../bench/README.md#compare-the-libraries) has the method.`,
+  },
+  {
     title: "Samsa's weak points",
     entries: [
       { name: 'json-zstd-250k', peers: BOTH },
@@ -79,7 +89,7 @@ last few megabytes, in memory.`,
         figures: ['recordsPerSecond'],
       })),
     ],
-    text: 'The [profiles](../bench/README.md#profiles) show where Samsa spends its time.',
+    text: "The [benchmark's README](../bench/README.md#profiles) says what limits most of these workloads.",
   },
 ]
 
