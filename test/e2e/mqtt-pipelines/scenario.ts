@@ -109,7 +109,7 @@ export function runInDriver(library: Library, scenario: Scenario, readings: Read
   } catch (error) {
     if (
       error.code === 'PROCESSING_FAILED' ||
-      /Invalid (output|changelog) topic/.test(error.message)
+      /Invalid (output topic|changelog topic|header)/.test(error.message)
     )
       return null
     throw error
