@@ -24,7 +24,7 @@ export async function formsWaitForScript(page: Page): Promise<void> {
   const script = Promise.withResolvers<void>()
   await page.route('**/page.js', (route) => script.promise.then(() => route.fallback()))
   await page.reload({ waitUntil: 'commit' })
-  await page.waitForFunction(() => document.readyState !== 'loading')
+  await page.waitForFunction("document.readyState !== 'loading'")
   const fields = await page.locator('form:not([action]) input[required]:enabled').all()
   for (const field of fields) {
     const value = await field.inputValue()
