@@ -105,8 +105,10 @@ export async function check(generated: Scenario, options: PipelineOptions): Prom
       const replayed = before.toSorted((a, b) => rank(a) - rank(b))
       const messages = (await pipeline.takeMessages()).sort()
       const difference = differenceOf(messages, resultsOf(replayed).sort())
-      if (!generated.plan.steps.some(({ operator }) => operator === 'joinTable')) return difference
-      // As in Kafka Streams, a repeated record is joined with the table's current row.
+      const readsRows = ({ operator }) => operator === 'joinTable' || operator === 'filterRows'
+      if (!generated.plan.steps.some(readsRows)) return difference
+      // As in Kafka Streams, a repeated record is joined with the table's current row. It also
+      // replaces that row, for which a filter sends a tombstone if only the old row has passed.
       const onState = resultsOf([...before, ...replayed]).slice(resultsOf(before).length)
       return difference && differenceOf(messages, onState.sort())
     },
