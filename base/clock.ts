@@ -148,6 +148,11 @@ export function stoppableClock(clock: Clock): Clock & { readonly stop: () => voi
   }
 }
 
+/** Lets other work run. Call it regularly during a long computation. */
+export function yieldToEventLoop(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
+  return new Promise((resolve) => clock.endOfTurn(resolve))
+}
+
 /** Formats a wall-clock time as ISO 8601 in UTC, with milliseconds. */
 export function isoTime(time: number): string {
   return new RealDate(time).toISOString()

@@ -2,7 +2,7 @@
 // leaders, like NetworkClient and Metadata in the Java client. The command line, tests and tools
 // use it, and Consumer and Producer are built on it.
 import { isError } from '../../base/built-in-types.ts'
-import type { Clock } from '../../base/clock.ts'
+import { type Clock, yieldToEventLoop } from '../../base/clock.ts'
 import { Deadlines } from '../../base/deadlines.ts'
 import { Backoff, retry, type RetryOptions } from '../../base/retry.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
@@ -424,7 +424,7 @@ export class Client {
 
   /** Yields to the event loop. Call it during long computations so that other work can run. */
   yieldToEventLoop(): Promise<void> {
-    return new Promise((resolve) => this.clock.endOfTurn(resolve))
+    return yieldToEventLoop(this.clock)
   }
 
   sleep(ms: number): Promise<void> {

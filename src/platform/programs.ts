@@ -6,7 +6,7 @@ import { promises, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { type as systemType } from 'node:os'
 import process from 'node:process'
-import { systemClock } from '../../base/clock.ts'
+import { systemClock, yieldToEventLoop } from '../../base/clock.ts'
 import { isAlive } from './signals.ts'
 import { hasPosixTools } from './spawn.ts'
 
@@ -217,8 +217,7 @@ async function searchProcesses(sockets: readonly (string | undefined)[]): Promis
     if (missing.size === 0) break
     let programs: Program[] | undefined
     for (const descriptor of descriptorsOf(pid)) {
-      if (++count % FILES_PER_TICK === 0)
-        await new Promise<void>((resume) => clock.endOfTurn(resume))
+      if (++count % FILES_PER_TICK === 0) await yieldToEventLoop(clock)
       const file = targetOf(`/proc/${pid}/fd/${descriptor}`) ?? ''
       if (missing.delete(file)) holders.set(file, (programs ??= withAncestors(pid, linuxProgram)))
     }

@@ -1,4 +1,5 @@
 // Reads and validates a whole seed folder. Nothing is sent to a broker here.
+import type { Clock } from '../../../base/clock.ts'
 import { getOrCreate } from '../../../base/maps.ts'
 import { printableLines } from '../../../base/printable.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -25,11 +26,10 @@ import type { Seed, SeedOffsets, SeedTopic } from './seed.ts'
 export interface LoadOptions {
   readonly fs: FileSystem
   readonly directory: string
-  /**
-   * The current time, against which record timestamps that are too far in the past or the future
-   * are checked.
-   */
-  readonly nowMs: number
+  /** Record timestamps must not be too far before or after its time. */
+  readonly clock: Clock
+  /** If it is aborted while records are read, loading rejects with its reason. */
+  readonly signal?: AbortSignal | undefined
   /** Returns the value of a broker configuration key, or undefined if it has its default. */
   readonly brokerSetting?: (name: string) => string | undefined
   /** Called for each problem that does not prevent loading. */

@@ -1,6 +1,7 @@
 // Turns the record files of a topic into encoded records, and checks that the topic accepts them.
 import { createHash } from 'node:crypto'
 import { isObject } from '../../../base/built-in-types.ts'
+import { type Clock, yieldToEventLoop } from '../../../base/clock.ts'
 import { randomOf } from '../../../base/random.ts'
 import { buildBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/index.ts'
 import { sourceKeyIdOf } from '../record-files/copies.ts'
@@ -57,7 +58,8 @@ interface OpenSource extends RecordSource {
 }
 
 interface LoaderOptions {
-  readonly nowMs: number
+  readonly clock: Clock
+  readonly signal?: AbortSignal | undefined
   readonly warn?: (message: string) => void
   readonly progress?: (message: string) => void
 }
@@ -80,11 +82,14 @@ const SELECTOR_FIELDS = ['subject', 'version', 'message', 'id', 'type', 'name', 
 const NO_SCHEMA = { subject: '' }
 const NO_HEADERS: SeedRecord['headers'] = []
 const RECORDS_PER_PROGRESS = 250_000
+/** A broker reads its seed while it serves clients and commands, so it must not be blocked. */
+const RECORDS_PER_TICK = 1000
 
 export class RecordLoader {
   readonly #folder: SeedFolder
   readonly #catalog: SchemaCatalog
   readonly #options: LoaderOptions
+  readonly #nowMs: number
   readonly #topics = new Map<string, TopicData>()
   readonly #heap = new HeapBudget()
   #count = 0
@@ -95,6 +100,7 @@ export class RecordLoader {
     this.#folder = folder
     this.#catalog = catalog
     this.#options = options
+    this.#nowMs = options.clock.now()
   }
 
   /** Returns undefined if the items have no records. Rejects with StartFailure. */
@@ -119,14 +125,13 @@ export class RecordLoader {
       if (item.isMap) hash.update(JSON.stringify([source.form, source.ignoresPartitions]))
       const formats = source.form.format === 'avro' ? await this.#catalog.formats() : undefined
       try {
-        this.#readFile({ ...source, item, formats }, rules, records)
+        await this.#readFile({ ...source, item, formats }, rules, records)
       } catch (error) {
         throw error instanceof ImportFormatError ? failureOf(source, error) : error
       }
     }
     if (records.length === 0) return undefined
-    const generation =
-      runs.length === 0 ? undefined : generationOf(runs, records, this.#options.nowMs)
+    const generation = runs.length === 0 ? undefined : generationOf(runs, records, this.#nowMs)
     const { name, maxBatchBytes } = rules
     this.#topics.set(name, { records, hash: hash.digest('hex'), maxBatchBytes, generation })
     return this.#topics.get(name)
@@ -159,7 +164,8 @@ export class RecordLoader {
       }
     }
     for (let index = 0; index < count; index++) {
-      records.push(recordAt(index, this.#options.nowMs))
+      records.push(recordAt(index, this.#nowMs))
+      if (this.#count % RECORDS_PER_TICK === 0) await this.#letOthersRun()
       this.#generatedBytes += maxSizeOf(records.at(-1)!)
       if (this.#generatedBytes <= MAX_SEED_BYTES) continue
       item.fail(
@@ -183,7 +189,7 @@ export class RecordLoader {
     }
   }
 
-  #readFile(source: OpenSource, rules: TopicRules, records: SeedRecord[]): void {
+  async #readFile(source: OpenSource, rules: TopicRules, records: SeedRecord[]): Promise<void> {
     const { file, form, item, formats, ignoresPartitions } = source
     const warn: Warn = (message, line) => this.#options.warn?.(`${file.path}:${line}: ${message}`)
     const schemaTypes = form.format === 'table' ? rules.valueSchema?.columnTypes() : undefined
@@ -207,7 +213,13 @@ export class RecordLoader {
       records.push(
         this.#recordOf(ignoresPartitions ? { ...entry, partition: null } : entry, rules, ownSchema),
       )
+      if (this.#count % RECORDS_PER_TICK === 0) await this.#letOthersRun()
     }
+  }
+
+  async #letOthersRun(): Promise<void> {
+    await yieldToEventLoop(this.#options.clock)
+    this.#options.signal?.throwIfAborted()
   }
 
   /** `ownSchema` is the schema of the Avro file, if the value is stored as the file has it. */
@@ -244,7 +256,7 @@ export class RecordLoader {
       valueSchema: ownSchema ?? valueEncoder?.schema,
       ...(origin && { origin }),
     }
-    check(entry, record, rules, this.#options.nowMs)
+    check(entry, record, rules, this.#nowMs)
     return record
   }
 

@@ -1,30 +1,13 @@
 // Waits for a broker in another process, and says so if that takes long.
 import { StartFailure } from '../../../base/start-failure.ts'
 import { ControlHangUp, ControlTimeout } from '../process/control-channel.ts'
-import { type BrokerStatus, requestStatus } from '../shared/background-control.ts'
+import { type BrokerStatus, BUSY_TIMEOUT_MS } from '../shared/background-control.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { statusIn } from '../shared/project-broker.ts'
+import { withProgress } from '../shared/with-progress.ts'
 import { commandFor } from './directory.ts'
 
 export const POLL_INTERVAL_MS = 20
-export const PROGRESS_INTERVAL_MS = 5000
-
-/** `action` completes the sentence "Still waiting for the broker to". */
-export async function withProgress<Result>(
-  context: CommandContext,
-  action: string,
-  work: Promise<Result>,
-): Promise<Result> {
-  const settled = work.then((result) => ({ result }))
-  const startedAt = context.uptime()
-  for (let reportAtMs = PROGRESS_INTERVAL_MS; ;) {
-    const outcome = await Promise.race([settled, context.pause(POLL_INTERVAL_MS)])
-    if (typeof outcome === 'object') return outcome.result
-    if (context.uptime() - startedAt >= reportAtMs) {
-      context.error(`Still waiting for the broker to ${action} after ${reportAtMs / 1000} s.\n`)
-      reportAtMs += PROGRESS_INTERVAL_MS
-    }
-  }
-}
 
 /**
  * Waits until the broker of the directory is running, or there is none. Rejects with StartFailure
@@ -37,7 +20,7 @@ export function settledStatus(
   const poll = async (): Promise<BrokerStatus | undefined> => {
     for (; ; await context.pause(POLL_INTERVAL_MS)) {
       try {
-        const status = await requestStatus(directory)
+        const status = await statusIn(context, directory, BUSY_TIMEOUT_MS)
         if (status === undefined || status.state === 'running') return status
       } catch (error) {
         if (!(error instanceof ControlHangUp)) throw error

@@ -11,8 +11,8 @@ import {
 } from '../shared/background-control.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { errorText } from '../shared/error-text.ts'
+import { withProgress } from '../shared/with-progress.ts'
 import { commandFor } from './directory.ts'
-import { withProgress } from './progress.ts'
 import { describeStatus } from './status.ts'
 
 export interface WantedBroker {
@@ -53,7 +53,8 @@ export async function reuseBroker(
 
 /** Asks the running broker how it was started. Rejects with StartFailure. */
 export async function launchOf(context: CommandContext, directory: string): Promise<Launch> {
-  const launch = await requestLaunch(directory).catch((error: unknown) => {
+  const request = withProgress(context, 'respond', requestLaunch(directory))
+  const launch = await request.catch((error: unknown) => {
     if (!(error instanceof StartFailure)) throw error
     throw new StartFailure(
       `Cannot get the options of the broker that is running in ${directory}. Run ` +

@@ -18,7 +18,8 @@ import {
   selectedDirectory,
 } from './directory.ts'
 import { brokerIn, clusterAdvice } from '../shared/project-broker.ts'
-import { POLL_INTERVAL_MS, withProgress } from './progress.ts'
+import { withProgress } from '../shared/with-progress.ts'
+import { POLL_INTERVAL_MS } from './progress.ts'
 
 const DELETE_DATA = "To delete the data, use 'samsa reset'."
 

@@ -21,7 +21,7 @@ export async function withSeed(
   }
   const progress = (message: string): void => log.info(message)
   const warn = (message: string): void => log.warn(message)
-  const seed = await loadSeed({ fs, directory, nowMs: clock.now(), brokerSetting, progress, warn })
+  const seed = await loadSeed({ fs, directory, clock, brokerSetting, progress, warn })
   const added = brokerSetting('samsa.record.age') === undefined ? retentionSettings(seed) : []
   return {
     ...options,

@@ -10,7 +10,7 @@ import { staticLayers } from '../../config/layers.ts'
 import { rejectUnsupported } from '../../config/supported.ts'
 import { isAlive } from '../../platform/signals.ts'
 import { commandFor } from '../background/directory.ts'
-import { POLL_INTERVAL_MS, settledStatus, withProgress } from '../background/progress.ts'
+import { POLL_INTERVAL_MS, settledStatus } from '../background/progress.ts'
 import { launchOf } from '../background/reuse.ts'
 import { describeStatus } from '../background/status.ts'
 import { rejectIfInUse, stopBroker } from '../background/stop.ts'
@@ -19,6 +19,7 @@ import type { CommandContext } from '../shared/context.ts'
 import { clusterAdvice, statusIn } from '../shared/project-broker.ts'
 import { exists } from '../shared/project-folder.ts'
 import { registryHandler } from '../shared/registry-handler.ts'
+import { withProgress } from '../shared/with-progress.ts'
 import { eraseData } from '../start/erase.ts'
 import { isFree } from '../start/last-ports.ts'
 import { startDetached } from '../start/launch.ts'
@@ -38,7 +39,7 @@ export interface Relaunch {
 export async function planRelaunch(context: CommandContext, directory: string): Promise<Relaunch> {
   const { machine } = context
   // A broker knows its ports and its registry only when it is ready.
-  const status = (await statusIn(context, directory)) && (await settledStatus(context, directory))
+  const status = await settledStatus(context, directory)
   if (status === undefined) await rejectOtherBrokers(context, directory)
   const launch = status && (await launchOf(context, directory))
   const absolute = (path: string): string => machine?.absolute(path) ?? path

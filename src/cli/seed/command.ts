@@ -110,7 +110,7 @@ async function seedWith(
   const seed = await loadSeed({
     fs,
     directory,
-    nowMs: clock.now(),
+    clock,
     brokerSetting: (name) => broker.get(name) ?? undefined,
     warn: (message) => log.warn(message),
     progress: print,

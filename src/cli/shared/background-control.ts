@@ -57,6 +57,8 @@ interface ClusterStatus {
 
 export const CLUSTER_SOCKET = 'control.sock'
 export const STATUS_TIMEOUT_MS = 5000
+/** For a command that cannot continue without the reply. A broker that recovers a log is silent. */
+export const BUSY_TIMEOUT_MS = 30_000
 export const STOP_TIMEOUT_MS = 60_000
 
 /** Throws StartFailure if the path is too long for a socket. */
@@ -73,11 +75,7 @@ export function clusterChannel(directory: string): ControlChannel {
 
 /** Returns undefined if no cluster is running. Rejects like `sendRequest`. */
 export async function requestClusterStatus(directory: string): Promise<ClusterStatus | undefined> {
-  const response = await sendRequest(
-    clusterChannel(directory),
-    { name: 'status' },
-    STATUS_TIMEOUT_MS,
-  )
+  const response = await sendRequest(clusterChannel(directory), { name: 'status' }, BUSY_TIMEOUT_MS)
   return response as ClusterStatus | undefined
 }
 
@@ -90,7 +88,7 @@ export function requestStatus(
 }
 
 export function requestLaunch(directory: string): Promise<Launch | undefined> {
-  return ask(directory, { name: 'launch' }, STATUS_TIMEOUT_MS)
+  return ask(directory, { name: 'launch' }, BUSY_TIMEOUT_MS)
 }
 
 /** There is no timeout, because seeding takes as long as the data requires. */

@@ -7,6 +7,7 @@ import { join } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import {
   type BrokerStatus,
+  BUSY_TIMEOUT_MS,
   CLUSTER_SOCKET,
   requestClusterStatus,
   requestStatus,
@@ -21,6 +22,7 @@ import {
   nearestFolder,
   projectDirectory,
 } from './project-folder.ts'
+import { withProgress } from './with-progress.ts'
 
 export type ProjectBroker = { readonly directory: string; readonly isDetached?: boolean } & (
   | {
@@ -108,7 +110,7 @@ async function startedBroker(
 ): Promise<ProjectBroker | undefined> {
   let status: BrokerStatus | undefined
   try {
-    status = await statusIn(context, directory)
+    status = await withProgress(context, 'respond', statusIn(context, directory, BUSY_TIMEOUT_MS))
   } catch (error) {
     // A sandbox may deny Unix sockets, or the socket may belong to another user.
     const isDenied = error instanceof StartFailure && /^E(PERM|ACCES)$/.test(codeOf(error.cause))
@@ -140,9 +142,8 @@ async function cluster(
 ): Promise<ProjectBroker | undefined> {
   if (!mayListen(context, join(directory, CLUSTER_SOCKET), join(directory, CLUSTER_PLAN)))
     return undefined
-  const status = await requestClusterStatus(directory).catch((error) =>
-    rejectSilent(directory, error),
-  )
+  const request = withProgress(context, 'respond', requestClusterStatus(directory))
+  const status = await request.catch((error) => rejectSilent(directory, error))
   if (status === undefined) return undefined
   const { nodes, schemaRegistryUrl: registryUrl } = status
   // A paused node accepts connections, and never responds.

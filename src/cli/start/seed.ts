@@ -34,6 +34,8 @@ interface SeedingEnvironment {
   readonly log: Logger
   /** See ApplyOptions. */
   readonly resetCommand?: string | undefined
+  /** See LoadOptions. */
+  readonly signal?: AbortSignal
 }
 
 /** How the running broker is reached. */
@@ -45,6 +47,7 @@ interface Destination {
 
 /** The most connections that can wait for seeding to finish. Any further ones are closed. */
 const MAX_WAITING_CONNECTIONS = 1000
+const STOPPED = 'The broker was stopped during seeding. Start it again to resume.'
 
 export class Seeding {
   readonly seed: Seed
@@ -52,6 +55,7 @@ export class Seeding {
   readonly #registered = new Promise<void>((resolve) => (this.#setRegistered = resolve))
   readonly #environment: SeedingEnvironment
   readonly #flags: SeedFlags
+  readonly #stopping = new AbortController()
   #destination: Destination | undefined
   /** Settles when the last call of `applyAgain` has ended. */
   #lastRun: Promise<unknown> = Promise.resolve()
@@ -70,7 +74,7 @@ export class Seeding {
     environment: SeedingEnvironment,
     flags: SeedFlags,
   ): Promise<Seeding | undefined> {
-    const { context, config, log } = environment
+    const { context, config, log, signal } = environment
     if (config.get('process.roles')?.includes('broker') === false) {
       // Ignore seed settings that are meant for the brokers, because the containers of one cluster
       // often share their environment variables and volumes.
@@ -88,7 +92,8 @@ export class Seeding {
       seed = await loadSeed({
         fs: context.fs,
         directory: flags.seed,
-        nowMs: context.clock.now(),
+        clock: context.clock,
+        signal,
         brokerSetting: (name) => config.explicit.get(name),
         warn: (message) => log.warn(message),
         progress: (message) => log.info(message),
@@ -190,7 +195,10 @@ export class Seeding {
       lines.push({ level, message })
     }
     const log = { ...silentLogger, info: at('info'), warn: at('warn') }
-    const { seed, settings } = (await Seeding.load({ ...this.#environment, log }, this.#flags))!
+    const { signal } = this.#stopping
+    const environment = { ...this.#environment, log, signal }
+    const { seed, settings } = (await Seeding.load(environment, this.#flags))!
+    signal.throwIfAborted()
     const age = this.#ownBroker!.parts()!.configLayers().broker.get('samsa.record.age')
     if (settings.length > 0 && age !== 'arrival') {
       throw new StartFailure(
@@ -198,7 +206,7 @@ export class Seeding {
       )
     }
     if (await this.#apply(seed, log, age === 'arrival')) return lines
-    throw new StartFailure('The broker was stopped during seeding. Start it again to resume.')
+    throw new StartFailure(STOPPED)
   }
 
   async #apply(seed: Seed, log: Logger, agesByArrival: boolean): Promise<boolean> {
@@ -232,8 +240,9 @@ export class Seeding {
     })
   }
 
-  /** Closes the connections that are still held back, because seeding did not finish. */
+  /** Ends `applyAgain`, and closes the connections that are still held back. */
   stop(): void {
+    this.#stopping.abort(new StartFailure(STOPPED))
     for (const socket of this.#heldConnections?.keys() ?? []) socket.destroy()
   }
 

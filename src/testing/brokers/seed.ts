@@ -25,7 +25,7 @@ export class FixtureSeed {
     const seed = await loadSeed({
       fs: nodeFileSystem(),
       directory,
-      nowMs: systemClock().now(),
+      clock: systemClock(),
       // The fixture's log is silent by default.
       warn: (message) => process.emitWarning(message, 'SamsaSeedWarning'),
       brokerSetting: (name) => options.config?.[name],

@@ -1,5 +1,6 @@
 // Loads seeds from memory, and applies them to an in-memory broker.
 import { onTestFinished } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
@@ -25,6 +26,7 @@ export function load(
   config: Record<string, string> = {},
   warnings: string[] = [],
   nowMs = NOW,
+  signal?: AbortSignal,
 ): Promise<Seed> {
   const fs = new MemoryFileSystem({ defer: (run) => run(), now: () => NOW })
   for (const [name, content] of Object.entries(files)) {
@@ -34,7 +36,8 @@ export function load(
   return loadSeed({
     fs,
     directory: '/seed',
-    nowMs,
+    clock: { ...systemClock(), now: () => nowMs },
+    signal,
     brokerSetting: (name) => config[name],
     warn: (message) => warnings.push(message),
   })

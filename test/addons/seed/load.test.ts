@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { avro, type Files, lines, load, text } from './harness.ts'
+import { avro, type Files, lines, load, NOW, text } from './harness.ts'
 
 const ORDER = avro('Order', [{ name: 'id', type: 'long' }])
 
@@ -176,3 +176,25 @@ test('accepts an invalid Avro default if the registry of samsa.like does', async
   await expect(load(files)).rejects.toThrow('default')
   expect((await load(files, { 'samsa.like': '3.9' })).schemas).toHaveLength(1)
 })
+
+test.each(['a.jsonl', '{ generate: 5000 }'])(
+  'lets a broker serve its clients, or stop, while it reads %s',
+  async (records) => {
+    const files = {
+      'seed.yaml': `schemas: { t-value: a.avsc }\ntopics: { t: { records: ${records} } }`,
+      'a.avsc': ORDER,
+      'a.jsonl': '{"value":{"id":1}}\n'.repeat(5000),
+    }
+    // The first load imports modules, which also takes ticks.
+    await load(files)
+    let ticks = 0
+    let next = setImmediate(function count() {
+      ticks++
+      next = setImmediate(count)
+    })
+    await load(files)
+    clearImmediate(next)
+    expect(ticks).toBeGreaterThanOrEqual(5)
+    await expect(load(files, {}, [], NOW, AbortSignal.abort('stopped'))).rejects.toBe('stopped')
+  },
+)

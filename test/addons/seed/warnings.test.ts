@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { loadSeed } from '../../../src/addons/seed/load.ts'
@@ -61,7 +62,7 @@ test('rejects a link that leaves the folder', async (context) => {
   symlinkSync('seed', `${home}/link`)
   const loadWith = (file: string) => {
     writeFileSync(`${home}/seed/seed.yaml`, manifest(file))
-    return loadSeed({ fs: nodeFileSystem(), directory: `${home}/link`, nowMs: NOW })
+    return loadSeed({ fs: nodeFileSystem(), directory: `${home}/link`, clock: systemClock() })
   }
   expect((await loadWith('in.jsonl')).topics[0].data.records).toHaveLength(1)
   for (const file of ['out.jsonl', 'folder/r.jsonl']) {

@@ -185,6 +185,27 @@ fullTest(
   },
 )
 
+fullTest('commands wait for a broker that is busy, and say so', async () => {
+  const waitsAndSucceeds = async (words: string[]) => {
+    const folder = newFolder()
+    const { pid } = await started(folder)
+    onTestFinished(async () => {
+      await samsa(folder, ['stop'])
+    })
+    process.kill(pid, 'SIGSTOP')
+    const child = spawn(process.execPath, [program, ...words], { cwd: folder, env: {} })
+    const closed = once(child, 'close')
+    const [notice] = await once(child.stderr, 'data')
+    process.kill(pid, 'SIGCONT')
+    child.stdout.resume()
+    expect([String(notice), await closed]).toEqual([
+      expect.stringMatching(/^Still waiting for the broker to .* after 5 s/),
+      [0, null],
+    ])
+  }
+  await Promise.all([['topics'], ['restart'], [...START, '--port', '0']].map(waitsAndSucceeds))
+})
+
 fullTest("a command fails if the project's broker does not respond", async () => {
   const folder = newFolder()
   const { pid } = await started(folder)
