@@ -1,11 +1,11 @@
-// Writes the records that a user produces, resends, imports or copies.
+// Writes the records that a user produces, resends or imports.
 //
 // All records are serialized first, so none is written if one of them cannot be serialized.
-import { consume, type Client, type OutgoingRecord } from '../../client/index.ts'
+import type { OutgoingRecord } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
-import type { CopyLine, ProducedTo, ProduceRequest, RecordDraft, WriteResult } from './contract.ts'
+import type { ProducedTo, ProduceRequest, RecordDraft, WriteResult } from './contract.ts'
 import { encodeRecords } from './encoding.ts'
-import { partitionsByLeader, partitionsOf } from './leaders.ts'
+import { partitionsOf } from './leaders.ts'
 import { ConsoleError } from './errors.ts'
 import { bytesOf } from './previews.ts'
 import { writeInOrder } from './write-in-order.ts'
@@ -49,33 +49,4 @@ export function toOutgoingRecord({
     ...(partition === null ? {} : { partition }),
     ...(timestamp === null ? {} : { timestamp }),
   }
-}
-
-/**
- * Copies the records that a read_committed consumer can currently read from topic `from`. They keep
- * their partitions, unless the partition counts differ: keys are then hashed as producers do.
- */
-export async function* copyRecords(
-  session: ClusterSession,
-  { from, to }: { readonly from: string; readonly to: string },
-  signal: AbortSignal,
-): AsyncGenerator<CopyLine> {
-  const { codecs } = session
-  yield* session.stream(async function* (client: Client): AsyncGenerator<CopyLine> {
-    const { partitions } = await client.topic(to)
-    const isSameCount = (await partitionsByLeader(client, from, null)).count === partitions.length
-    let copied = 0
-    for await (const records of consume(client, from, { codecs, committed: true, signal })) {
-      const kept = records.map(({ key, value, headers, timestamp, partition }) => {
-        const place = (isSameCount || key === null) && { partition: partition % partitions.length }
-        return { key, value, headers, timestamp, ...place }
-      })
-      const { left, failure } = await writeInOrder(client, to, kept)
-      copied += kept.length - left.length
-      if (failure !== null)
-        throw new ConsoleError(`Copying stopped after ${copied} records. ${failure.error}`)
-      yield { copied, isDone: false }
-    }
-    yield { copied, isDone: true }
-  })
 }

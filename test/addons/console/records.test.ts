@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
+import { PARTITIONERS, partitionOfKey } from '../../../src/client/partitioner.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { integerText } from '../../../src/addons/console/binary-content.ts'
 import { previewOf } from '../../../src/addons/console/previews.ts'
@@ -264,6 +265,23 @@ test('a copy hashes keys again only if the partition count differs', async () =>
   for (const to of ['same', 'wide']) await bench.lines('copyRecords', { from: 't', to })
   expect(await placesIn('same')).toEqual({ anna: 1, ben: 1, clara: 1, dan: 1 })
   expect(await placesIn('wide')).toEqual(await placesIn('direct'))
+})
+
+test.each(PARTITIONERS)('a copy into more partitions keeps the hash %s', async (hash) => {
+  const bench = await ConsoleHarness.start()
+  const keys = Array.from({ length: 30 }, (_, n) => `customer-${n}`)
+  const placeOf = (key, count) => partitionOfKey(Buffer.from(key), count, hash)
+  await bench.create('t', 3)
+  await bench.create('wide', 7)
+  await bench.produce(
+    't',
+    keys.map((key) => record('v', { key: Buffer.from(key), partition: placeOf(key, 3) })),
+  )
+  await bench.lines('copyRecords', { from: 't', to: 'wide' })
+  const { rows } = await bench.sendRequest('records', { topic: 'wide', ...NEWEST, count: 50 })
+  expect(new Map(rows.map(({ key, partition }) => [key!.text, partition]))).toEqual(
+    new Map(keys.map((key) => [key, placeOf(key, 7)])),
+  )
 })
 
 test.each([
