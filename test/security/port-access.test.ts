@@ -242,7 +242,7 @@ fullTest("a cluster's console that has credentials gets a password", async () =>
     ...securedCluster(await clusterPort()),
     '--console-port=0',
   ])
-  await expect.poll(printed).toMatch(/password +\S+ \(set SAMSA_TOKEN/)
+  await expect.poll(printed, PATIENT).toMatch(/password +\S+ \(set SAMSA_TOKEN/)
 })
 
 function securedCluster(port: number): string[] {

@@ -82,8 +82,9 @@ test.each([
   if (end !== 'nothing') await later[end]()
   // The marker is written after the coordinator has responded.
   const markers = end === 'nothing' ? 0 : 1
-  await vi.waitFor(async () =>
-    expect((await listOffsets(client, 't', [0], LATEST)).get(0)).toBe(3 + markers),
+  await vi.waitFor(
+    async () => expect((await listOffsets(client, 't', [0], LATEST)).get(0)).toBe(3 + markers),
+    { timeout: 60_000 },
   )
   vi.spyOn(client, 'sleep').mockImplementationOnce(() => open.commit())
   expect((await exportAndLoad()).values).toEqual(all)

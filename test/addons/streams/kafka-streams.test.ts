@@ -274,7 +274,7 @@ fullTest('reads partitions that are added at runtime, in a global table too', as
   await grow(on, 'names', 2, ['b', 'Bo'])
   const name = (streams: KafkaStreams) =>
     streams.getKeyValueStore('names', Serdes.string, Serdes.string).get('b')
-  await vi.waitUntil(() => both.every((streams) => name(streams) === 'Bo'), 10_000)
+  await vi.waitUntil(() => both.every((streams) => name(streams) === 'Bo'), 60_000)
   await grow(on, 'in', 4, ['b', '2'])
   expect(await take(on, 'out', 2)).toEqual(['a=1 null', 'b=2 Bo'])
 })

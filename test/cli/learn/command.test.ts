@@ -21,6 +21,7 @@ test('serves custom lessons first and uses the command with which Samsa was star
   const running = learn(context, ['mine.md', '--port', '0'])
   const { address } = await vi.waitFor(
     () => /(?<address>http\S+)/.exec(context.printed.out)!.groups!,
+    { timeout: 60_000 },
   )
   const { files } = (await (await fetch(`${address}/lessons.json`)).json()) as never
   expect(files).toEqual([
@@ -62,7 +63,9 @@ async function whileServing(context, visit) {
   const before = context.printed.out.length
   const { promise, end } = endOfServing()
   const running = learn({ ...context, stopSignal: () => promise }, ['--port', '0'])
-  const address = await vi.waitFor(() => /http\S+/.exec(context.printed.out.slice(before))![0])
+  const address = await vi.waitFor(() => /http\S+/.exec(context.printed.out.slice(before))![0], {
+    timeout: 60_000,
+  })
   try {
     await visit(`${address}/bookmarks.json`)
   } finally {

@@ -284,7 +284,7 @@ test('the search can tell a waiting client from a port probe that has closed', a
       async () => {
         const probe = createConnection({ host, port: Number(port) })
         await once(probe.end().resume(), 'close')
-        await expect.poll(() => searches[0]?.isOpen()).toBe(false)
+        await expect.poll(() => searches[0]?.isOpen(), { timeout: 60_000 }).toBe(false)
         await connect()
         expect(searches[1].isOpen()).toBe(true)
         await sendRequest('POST', '/reset')

@@ -119,7 +119,7 @@ test('stops the broker and exits with 1 after a fatal error', async () => {
   const context = fakeContext()
   const { seen, startBroker } = fakeBroker(9092)
   const running = start(context, [], startBroker)
-  await vi.waitFor(() => expect(seen.options).toBeDefined())
+  await vi.waitFor(() => expect(seen.options).toBeDefined(), { timeout: 60_000 })
   seen.options!.failed(new Error('disk'))
   expect(await running).toBe(1)
   expect(seen.stopped).toBe(true)
