@@ -186,12 +186,16 @@ fullTest(
 )
 
 fullTest('commands wait for a broker that is busy, and say so', async () => {
-  const waitsAndSucceeds = async (words: string[]) => {
+  const cases = []
+  for (const words of [['topics'], ['restart'], [...START, '--port', '0']]) {
     const folder = newFolder()
     const { pid } = await started(folder)
     onTestFinished(async () => {
       await samsa(folder, ['stop'])
     })
+    cases.push({ words, folder, pid })
+  }
+  const waitsAndSucceeds = async ({ words, folder, pid }) => {
     process.kill(pid, 'SIGSTOP')
     const child = spawn(process.execPath, [program, ...words], { cwd: folder, env: {} })
     const closed = once(child, 'close')
@@ -203,7 +207,7 @@ fullTest('commands wait for a broker that is busy, and say so', async () => {
       [0, null],
     ])
   }
-  await Promise.all([['topics'], ['restart'], [...START, '--port', '0']].map(waitsAndSucceeds))
+  await Promise.all(cases.map(waitsAndSucceeds))
 })
 
 fullTest("a command fails if the project's broker does not respond", async () => {
