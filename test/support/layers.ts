@@ -8,6 +8,7 @@ export const ORDER = [
   /^src\/(broker\/|index\.ts$)/,
   /^src\/(diagnostics|simulation)\//,
   /^src\/addons\//,
+  /^src\/project\//,
   /^src\/testing\//,
   /^src\/(docker-api|grader)\//,
   /^src\/cli\//,
@@ -233,6 +234,7 @@ export const LAYERS: Record<string, readonly string[]> = {
     'src/addons/ui',
     'src/addons/lab',
   ],
+  'src/project': ['base', 'storage', 'src/config', 'src/net', 'src/addons/seed', 'src/addons/mqtt'],
   'src/testing': ['base', 'protocol', 'storage', 'src'],
   'src/platform': ['base', 'storage', 'src/config'],
   'src/docker-api': [

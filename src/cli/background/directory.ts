@@ -6,7 +6,8 @@ import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Advice } from '../shared/alias.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
-import { declaredFolder, projectDirectory } from '../shared/project-folder.ts'
+import { projectDirectory } from '../shared/project-folder.ts'
+import { declaredFolder } from '../../project/folder.ts'
 
 export const DIRECTORY_OPTION = {
   'data-dir': {

@@ -1,11 +1,8 @@
 // Works out from the command declarations what may be typed next on a command line.
 import { ownValue } from '../../../base/own-value.ts'
 import { LEVELS } from '../../addons/registry/config.ts'
-import {
-  describeOption,
-  type CommandDeclaration,
-  type OptionDeclaration,
-} from '../shared/arguments.ts'
+import { describeOption, type CommandDeclaration } from '../shared/arguments.ts'
+import { type OptionDeclaration } from '../../project/option-declaration.ts'
 
 export interface DeclaredCommand {
   readonly name: string

@@ -5,7 +5,8 @@ import path from 'node:path'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
-import { type CommandContext, readText } from '../shared/context.ts'
+import { type CommandContext } from '../shared/context.ts'
+import { readText } from '../../config/text-file.ts'
 
 /** A value with one of Compose's YAML tags, which prevent merging with the user's value. */
 export class TaggedValue {

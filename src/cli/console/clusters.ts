@@ -4,7 +4,8 @@
 import { parseProperties } from '../../../base/properties.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { RegistryOptions } from '../../addons/registry/serde/index.ts'
-import { type CommandContext, readText } from '../shared/context.ts'
+import { type CommandContext } from '../shared/context.ts'
+import { readText } from '../../config/text-file.ts'
 
 export interface ClusterOptions {
   readonly 'bootstrap-server': string | undefined

@@ -20,7 +20,7 @@ import {
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { IpcClient, type QueryNodes } from '../process/ipc-queries.ts'
 import { builtFiles } from '../shared/built-files.ts'
-import { portNumber } from '../shared/configuration.ts'
+import { portNumber } from '../../config/port-number.ts'
 import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
 import {
   CONNECTION,

@@ -6,7 +6,8 @@
 import path from 'node:path'
 import { LAYOUT_VARIABLE } from '../../config/kafka-layout.ts'
 import { TOOLS } from '../kafka-tools/tools.ts'
-import { type CommandContext, readText } from '../shared/context.ts'
+import { type CommandContext } from '../shared/context.ts'
+import { readText } from '../../config/text-file.ts'
 import { SERVER_LOG_VARIABLE } from '../../config/kafka-layout.ts'
 
 export function scriptFiles(context: CommandContext, root: string, layout: '3' | '4') {

@@ -2,7 +2,8 @@
 import { isError } from '../../../base/built-in-types.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import type { TopicPartition } from '../../client/topic-partition.ts'
-import { type CommandContext, readText } from '../shared/context.ts'
+import { type CommandContext } from '../shared/context.ts'
+import { readText } from '../../config/text-file.ts'
 import { ToolError } from './options.ts'
 
 /**

@@ -5,7 +5,8 @@ import { CsvRows } from '../../addons/record-files/csv-rows.ts'
 import type { Row } from '../../addons/record-files/row-ranges.ts'
 import { ImportFormatError } from '../../addons/record-files/fields.ts'
 import type { GroupOffsets } from '../../client/index.ts'
-import { type CommandContext, readText } from '../shared/context.ts'
+import { type CommandContext } from '../shared/context.ts'
+import { readText } from '../../config/text-file.ts'
 import { ToolFailure } from './options.ts'
 
 export interface ResetRow {

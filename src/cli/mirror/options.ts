@@ -3,8 +3,7 @@ import { usageFailure } from '../../../base/start-failure.ts'
 import type { MirrorConfig } from '../../addons/mirror/mirror.ts'
 import { Selection } from '../../addons/mirror/selection.ts'
 import { type Arguments, type CommandDeclaration, splitList } from '../shared/arguments.ts'
-import { CONFIGURATION_OPTIONS } from '../shared/configuration.ts'
-import { CONSOLE_OPTIONS } from '../shared/servers/console.ts'
+import { CONFIGURATION_OPTIONS, CONSOLE_OPTIONS } from '../../project/options.ts'
 
 export const mirrorDeclaration = {
   name: 'mirror',

@@ -3,7 +3,8 @@ import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { secureContextError, type TlsSettings } from '../../net/tls-context.ts'
 import type { TlsNetworkOptions } from '../../net/tls-network.ts'
 import { readPem, StoreError } from '../../security/stores.ts'
-import { type CommandContext, latestText, readText } from '../shared/context.ts'
+import { type CommandContext, latestText } from '../shared/context.ts'
+import { readText } from '../../config/text-file.ts'
 
 const NAMES = ['ca-file', 'cert-file', 'key-file'] as const
 

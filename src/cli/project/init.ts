@@ -8,7 +8,7 @@ import { MANIFEST } from '../../addons/seed/seed.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
-import { declaredFolder, exists, PROJECT_FILE } from '../shared/project-folder.ts'
+import { declaredFolder, exists, PROJECT_FILE } from '../../project/folder.ts'
 
 export const initDeclaration = {
   name: 'init',

@@ -2,7 +2,7 @@
 // ports and directories stay their own, so that a run never meets the project's broker.
 import { brokerKey } from '../../config/keys/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { declaredFolder } from '../shared/project-folder.ts'
+import { declaredFolder } from '../../project/folder.ts'
 import type { TestBrokerFlags } from '../shared/test-broker-options.ts'
 
 /** `samsa run` chooses the listeners, the node IDs and the log itself. */
@@ -26,7 +26,7 @@ export async function withProjectFlags<Flags extends TestBrokerFlags>(
 ): Promise<Flags> {
   const folder = declaredFolder(context)
   if (folder === undefined) return flags
-  const { readProjectFile } = await import('../shared/project-file.ts')
+  const { readProjectFile } = await import('../../project/file.ts')
   const { options, settings } = await readProjectFile(context, folder)
   const isInEnvironment = (name: string): boolean =>
     name === 'samsa.shortcuts' && Boolean(context.environment['SAMSA_SHORTCUTS'])

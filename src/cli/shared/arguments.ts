@@ -4,30 +4,10 @@ import { parseArgs } from 'node:util'
 import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
 import { likelyTypo } from '../../../base/nearest.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
+import type { OptionDeclaration, OptionValues } from '../../project/option-declaration.ts'
 import type { Aliases } from './alias.ts'
 
 export { wrapText }
-
-export interface OptionDeclaration {
-  readonly type: 'string' | 'boolean'
-  readonly short?: string
-  /** The option may be repeated. */
-  readonly multiple?: true
-  /** The placeholder for the value in the help, such as `FILE`. */
-  readonly value?: string
-  readonly doc: string
-  /** A shorter text for the help. The reference always has `doc`. */
-  readonly brief?: string
-  /** The actions that use the option (default: all). See `checkActionOptions`. */
-  readonly actions?: readonly string[]
-  /**
-   * Starts a section of the help, which has this option and those after it. If they all have the
-   * same actions, the heading must name them, because the rows do not.
-   */
-  readonly heading?: string
-  /** Keeps an option of `samsa start` out of samsa.yaml. The text says what to do instead. */
-  readonly notInFile?: string
-}
 
 export interface CommandDeclaration {
   readonly name: string
@@ -46,14 +26,8 @@ export interface CommandDeclaration {
   readonly aliases?: Aliases
 }
 
-type OptionValue<O extends OptionDeclaration> = O extends { multiple: true }
-  ? readonly string[]
-  : O extends { type: 'boolean' }
-    ? boolean
-    : string | undefined
-
 export interface Arguments<D extends Pick<CommandDeclaration, 'options'>> {
-  readonly options: { readonly [Name in keyof D['options']]: OptionValue<D['options'][Name]> }
+  readonly options: OptionValues<D['options']>
   readonly operands: readonly string[]
 }
 

@@ -6,7 +6,7 @@ import { join } from '../../../storage/fs/path.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { isListening } from '../../net/open-port.ts'
 import type { BrokerDetails, CommandContext } from './context.ts'
-import type { PortOption } from './start-options.ts'
+import type { PortOption } from '../../project/options.ts'
 
 export type Ports = Readonly<Partial<Record<PortOption, number | undefined>>>
 

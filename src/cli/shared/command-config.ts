@@ -2,7 +2,8 @@
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { parseProperties, withTrimmedValues } from '../../../base/properties.ts'
 import type { ClientProperties } from '../../security/client-security.ts'
-import { type CommandContext, latestText, readText } from './context.ts'
+import { type CommandContext, latestText } from './context.ts'
+import { readText } from '../../config/text-file.ts'
 
 /**
  * Returns a context whose network uses the TLS and SASL settings in the file. `given` holds

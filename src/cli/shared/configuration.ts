@@ -2,38 +2,11 @@
 import type { Environment } from '../../config/environment.ts'
 import { imageFiles, withImageSecurity } from '../../config/image-security.ts'
 import { type BrokerConfig, type ConfigInput, loadConfig } from '../../config/load.ts'
+import { portNumber } from '../../config/port-number.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
-import { type CommandContext, readText } from './context.ts'
+import { type CommandContext } from './context.ts'
+import { readText } from '../../config/text-file.ts'
 import { rejectUnexpandedHome } from './home-folder.ts'
-
-export const CONFIGURATION_OPTIONS = {
-  port: {
-    type: 'string',
-    short: 'p',
-    value: 'N',
-    doc: 'Listen for clients on port N, or on a free port if N is 0 (default: 9092)',
-  },
-  'data-dir': {
-    type: 'string',
-    short: 'd',
-    value: 'DIR',
-    doc: 'Store topics and metadata in DIR (default: ./samsa-data)',
-  },
-  set: {
-    type: 'string',
-    short: 's',
-    multiple: true,
-    value: 'KEY=VALUE',
-    doc: 'Set a configuration key, overriding the file and the environment (repeatable)',
-  },
-  override: {
-    type: 'string',
-    multiple: true,
-    value: 'KEY=VALUE',
-    doc: 'Like --set, but an unknown key causes a warning instead of an error (repeatable)',
-  },
-  'strict-config': { type: 'boolean', doc: 'Fail if the properties file contains an unknown key' },
-} as const
 
 export interface ConfigurationOptions {
   readonly port: string | undefined
@@ -87,15 +60,4 @@ export function loadConfiguration(
 function environmentOf({ environment, fs }: CommandContext): Environment {
   if (environment['SAMSA_CONTAINER'] !== 'true') return environment
   return withImageSecurity(environment, imageFiles(fs))
-}
-
-/** Parses a port number. Throws StartFailure. */
-export function portNumber(option: string, text: string): number {
-  const port = Number(text)
-  if (!/^\d{1,5}$/.test(text) || port > 65_535) {
-    throw usageFailure(
-      `Invalid value '${text}' for ${option}: expected an integer from 0 to 65535.`,
-    )
-  }
-  return port
 }

@@ -3,15 +3,14 @@
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
-import { readFile } from '../../../storage/fs/whole-file.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { Network } from '../../net/network.ts'
 import type { ConsolePort, ConsolePortOptions } from '../process/console-port.ts'
 import type { Environment } from '../../config/environment.ts'
-import { textOf } from '../../../base/file-text.ts'
+import { readText } from '../../config/text-file.ts'
 import type { Query } from '../../telemetry/report.ts'
 import type { ServiceLookup } from '../../telemetry/services.ts'
-import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import type { serveRequests } from '../process/control-channel.ts'
 import type { Machine } from '../process/machine.ts'
 import type { Programs } from '../../platform/programs.ts'
@@ -124,33 +123,6 @@ export interface BrokerDetails {
   readonly restProxyUrl: string | undefined
   readonly controlUrl: string | undefined
   readonly consoleUrl: string | undefined
-}
-
-/** Reads a text file that was named on the command line. Throws StartFailure. */
-export function readText(context: CommandContext, path: string): string {
-  let bytes
-  try {
-    bytes = readFile(context.fs, path)
-  } catch (error) {
-    const code = codeOf(error)
-    if (code === '') throw error
-    throw usageFailure(`Cannot read ${path}: ${code === 'EACCES' ? 'permission denied' : code}.`)
-  }
-  if (bytes === undefined)
-    throw usageFailure(`Cannot read ${path}: no such file.${layoutHint(path)}`)
-  const text = textOf(bytes)
-  if (text !== undefined) return text
-  throw usageFailure(
-    `Cannot read ${path}: its encoding is not UTF-8, Latin-1, or UTF-16 with a byte order mark. ` +
-      'Save it as UTF-8.',
-  )
-}
-
-/** Returns advice for a missing file that is part of Apache Kafka's download. */
-function layoutHint(path: string): string {
-  const match = /config.(kraft.)?(reconfig-server|broker|controller)\.properties$/.exec(path)
-  if (match === null) return ''
-  return ` Run 'samsa kafka-home DIR --layout ${match[1] ? 3 : 4}' for a folder with this file.`
 }
 
 /**

@@ -11,7 +11,7 @@ import { type CommandDeclaration, parseArguments, splitList } from './arguments.
 import { withCommandConfig } from './command-config.ts'
 import type { CommandContext } from './context.ts'
 import { lastAddresses, type ProjectBroker, projectBroker } from './project-broker.ts'
-import { declaredFolder } from './project-folder.ts'
+import { declaredFolder } from '../../project/folder.ts'
 
 export const RUN_SERVERS = 'SAMSA_RUN_BOOTSTRAP_SERVERS'
 export const RUN_COMMAND_CONFIG = 'SAMSA_RUN_COMMAND_CONFIG'

@@ -2,15 +2,6 @@
 import { LIKE_RULES } from '../../config/like.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 
-export const LIKE_OPTION = {
-  type: 'string',
-  value: 'RELEASE',
-  brief: 'Offer only the APIs of a Kafka release, such as 3.9',
-  doc:
-    'Limit clients to the API versions and features of the given Apache Kafka release, such ' +
-    'as 3.9 (default: no limit)',
-} as const
-
 /** Returns the key=value settings for --like. Throws StartFailure for an unknown release. */
 export function likeSettings(release: string | undefined): string[] {
   if (release === undefined) return []

@@ -17,11 +17,10 @@ import type { CommandContext } from './context.ts'
 import {
   CLUSTER_DIRECTORY,
   CLUSTER_PLAN,
-  declaredFolder,
-  exists,
   nearestFolder,
   projectDirectory,
 } from './project-folder.ts'
+import { declaredFolder, exists } from '../../project/folder.ts'
 import { withProgress } from './with-progress.ts'
 
 export type ProjectBroker = { readonly directory: string; readonly isDetached?: boolean } & (

@@ -5,9 +5,10 @@ import type { ConfigInput } from '../../config/load.ts'
 import { DEVELOPMENT_VALUES } from '../../config/profile.ts'
 import type { ConfigurationOptions } from './configuration.ts'
 import type { CommandContext } from './context.ts'
-import type { ProjectFile } from './project-file.ts'
-import { DATA_DIRECTORY, declaredFolder } from './project-folder.ts'
-import type { StartOptions } from './start-options.ts'
+import type { ProjectFile } from '../../project/file.ts'
+import { DATA_DIRECTORY } from './project-folder.ts'
+import { declaredFolder } from '../../project/folder.ts'
+import type { StartOptions } from '../../project/options.ts'
 
 const CONSOLE_CHOICES = ['console-port', 'no-console']
 
@@ -27,7 +28,7 @@ export async function projectFileFor(
   if (namesDirectory || operands.length > 0 || isApacheScript) return undefined
   const folder = declaredFolder(context)
   if (folder === undefined) return undefined
-  return (await import('./project-file.ts')).readProjectFile(context, folder)
+  return (await import('../../project/file.ts')).readProjectFile(context, folder)
 }
 
 /**

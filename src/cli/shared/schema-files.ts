@@ -9,7 +9,8 @@ import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { UnresolvedName } from '../../addons/registry/formats/errors.ts'
 import type { RegistryClient, SchemaToRegister } from '../../addons/registry/serde/index.ts'
-import { type CommandContext, readText } from './context.ts'
+import { type CommandContext } from './context.ts'
+import { readText } from '../../config/text-file.ts'
 import { shellWord } from './hints.ts'
 
 /** Whether the file is a schema in text form. Other files are treated as Protobuf descriptors. */

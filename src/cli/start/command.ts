@@ -19,7 +19,7 @@ import { CLUSTER_NODE_VARIABLE, CLUSTER_SHUTDOWN } from '../process/process-life
 import type { CommandContext } from '../shared/context.ts'
 import { targetOf, withProgramName } from '../shared/hints.ts'
 import { portToken } from '../shared/port-token.ts'
-import { exists } from '../shared/project-folder.ts'
+import { exists } from '../../project/folder.ts'
 import {
   type ConsoleFlags,
   type ConsoleTarget,

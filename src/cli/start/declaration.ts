@@ -1,6 +1,6 @@
 // The operands, options and examples of `samsa start`.
 import type { CommandDeclaration } from '../shared/arguments.ts'
-import { START_OPTIONS } from '../shared/start-options.ts'
+import { START_OPTIONS } from '../../project/options.ts'
 import { START_ALIASES } from './aliases.ts'
 
 const { override, 'strict-config': strictConfig, like, ...others } = START_OPTIONS

@@ -5,7 +5,7 @@ import { MIRROR_STATE } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { directoryFailure, lockOrFail } from '../../config/data-directory.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { exists } from '../shared/project-folder.ts'
+import { exists } from '../../project/folder.ts'
 import type { StartPlan } from './plan.ts'
 
 /**

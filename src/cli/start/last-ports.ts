@@ -4,7 +4,7 @@ import type { BrokerConfig } from '../../config/load.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { Ports } from '../shared/broker-record.ts'
 import type { BrokerDetails, CommandContext } from '../shared/context.ts'
-import { PORT_OPTIONS } from '../shared/start-options.ts'
+import { PORT_OPTIONS } from '../../project/options.ts'
 import type { RunningBroker } from './running-broker.ts'
 import { plannedPorts, type StartPlan } from './plan.ts'
 

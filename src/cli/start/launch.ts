@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto'
 import { detach } from '../background/detach.ts'
 import type { CommandContext } from '../shared/context.ts'
-import type { OptionDeclaration } from '../shared/arguments.ts'
-import { isPathKey } from '../shared/project-limits.ts'
-import { START_OPTIONS, type StartOptionName } from '../shared/start-options.ts'
+import type { OptionDeclaration } from '../../project/option-declaration.ts'
+import { isPathKey } from '../../project/limits.ts'
+import { START_OPTIONS, type StartOptionName } from '../../project/options.ts'
 import { version } from '../shared/version.ts'
 import type { StartPlan } from './plan.ts'
 

@@ -1,8 +1,8 @@
 // Checks the options of the add-ons of `samsa start`, before anything starts or stops.
 import { usageFailure } from '../../../base/start-failure.ts'
-import { portNumber } from '../shared/configuration.ts'
+import { portNumber } from '../../config/port-number.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { PORT_OPTIONS, type StartOptionName, type StartOptions } from '../shared/start-options.ts'
+import { PORT_OPTIONS, type StartOptionName, type StartOptions } from '../../project/options.ts'
 
 /** Runs the check of an option's value, and adds the value's origin to a failure. */
 export type CheckValue = (name: StartOptionName, index: number, check: () => unknown) => void

@@ -11,10 +11,11 @@ import { loadConfiguration } from '../shared/configuration.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { likeSettings } from '../shared/like-option.ts'
-import type { ProjectFile } from '../shared/project-file.ts'
-import { DATA_DIRECTORY, exists } from '../shared/project-folder.ts'
+import type { ProjectFile } from '../../project/file.ts'
+import { DATA_DIRECTORY } from '../shared/project-folder.ts'
+import { exists } from '../../project/folder.ts'
 import { configurationIn, optionsFrom, projectFileFor } from '../shared/project-options.ts'
-import { PORT_OPTIONS, type StartOptions } from '../shared/start-options.ts'
+import { PORT_OPTIONS, type StartOptions } from '../../project/options.ts'
 import { startDeclaration } from './declaration.ts'
 import { checkOptions } from './option-checks.ts'
 import { type SecureOverrides, type SecureSetup, secureSetup } from './secure.ts'
@@ -65,14 +66,14 @@ export async function planStart(
 
 /** `--secure` keeps its secrets next to the data directory, and writes them before other checks. */
 async function checkSecretsDirectory(context: CommandContext, { folder, options }: ProjectFile) {
-  const { rejectEscapingLinks } = await import('../shared/project-limits.ts')
+  const { rejectEscapingLinks } = await import('../../project/limits.ts')
   const data = options['data-dir'] ?? join(folder, DATA_DIRECTORY)
   rejectEscapingLinks(context, folder, `${data}-secure`)
 }
 
 async function checkProject(context: CommandContext, plan: StartPlan, project: ProjectFile) {
-  const { checkAt } = await import('../shared/project-file.ts')
-  const { rejectEscapingLinks } = await import('../shared/project-limits.ts')
+  const { checkAt } = await import('../../project/file.ts')
+  const { rejectEscapingLinks } = await import('../../project/limits.ts')
   const fromFile = optionsFrom(project, plan.typed)
   await checkOptions(context, plan.options, (name, index, check) => {
     checkAt(name in fromFile ? project.fields.get(name)?.[index] : undefined, check)

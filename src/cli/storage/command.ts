@@ -42,7 +42,8 @@ import {
   parseArguments,
   splitList,
 } from '../shared/arguments.ts'
-import { type CommandContext, readText } from '../shared/context.ts'
+import { type CommandContext } from '../shared/context.ts'
+import { readText } from '../../config/text-file.ts'
 import { featureDependencies, unknownRelease, versionMapping } from '../shared/feature-levels.ts'
 import { notice } from '../shared/notice.ts'
 import { featureAndLevel, initialFeatures } from './levels.ts'

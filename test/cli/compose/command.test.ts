@@ -9,7 +9,7 @@ import {
   readProject,
 } from '../../../src/cli/compose/compose-program.ts'
 import { imageBuild } from '../../../src/cli/compose/image-build.ts'
-import { readText } from '../../../src/cli/shared/context.ts'
+import { readText } from '../../../src/config/text-file.ts'
 import { fakeContext } from '../fake-context.ts'
 import { KAFKA, PACKAGE, projectWith, type Services } from './harness.ts'
 

@@ -5,7 +5,8 @@ import { compose } from '../../../src/cli/compose/command.ts'
 import type { Capture } from '../../../src/cli/compose/compose-program.ts'
 import type { Mount, Service } from '../../../src/cli/compose/project.ts'
 import type { Report } from '../../../src/cli/compose/report.ts'
-import { type CommandContext, readText } from '../../../src/cli/shared/context.ts'
+import { type CommandContext } from '../../../src/cli/shared/context.ts'
+import { readText } from '../../../src/config/text-file.ts'
 import { fakeContext } from '../fake-context.ts'
 
 export type Services = Record<string, Omit<Service, 'name'>>

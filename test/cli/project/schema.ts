@@ -1,5 +1,5 @@
 // Generates config/samsa.schema.json, the JSON Schema of samsa.yaml, from the options of `samsa start`.
-import { fileKeys, OPTION_KEYS } from '../../../src/cli/shared/project-file.ts'
+import { fileKeys, OPTION_KEYS } from '../../../src/project/file.ts'
 import { brokerKey, brokerKeyNames } from '../../../src/config/keys/index.ts'
 
 const SCALAR = { type: ['string', 'number', 'boolean'] }

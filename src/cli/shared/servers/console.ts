@@ -3,22 +3,12 @@ import { EXIT_USAGE, StartFailure, usageFailure } from '../../../../base/start-f
 import type { BrokerConfig } from '../../../config/load.ts'
 import type { Address } from '../../../net/network.ts'
 import { Telemetry } from '../../../telemetry/telemetry.ts'
-import { portNumber } from '../configuration.ts'
+import { portNumber } from '../../../config/port-number.ts'
 import type { ConsolePort, ConsolePortOptions } from '../../process/console-port.ts'
 import type { CommandContext } from '../context.ts'
 import { bracketIpv6 } from '../hints.ts'
 import { CLUSTER_NODE_VARIABLE } from '../../process/process-life.ts'
 import { notice } from '../notice.ts'
-
-export const CONSOLE_OPTIONS = {
-  'console-port': {
-    type: 'string',
-    value: 'N',
-    brief: 'Serve the web console on port N (default: 8092)',
-    doc: 'Serve the web console on port N (default: 8092, or the next free port)',
-  },
-  'no-console': { type: 'boolean', doc: 'Disable the web console' },
-} as const
 
 export interface ConsoleFlags {
   readonly 'console-port': string | undefined

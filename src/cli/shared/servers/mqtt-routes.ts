@@ -10,7 +10,8 @@ import {
   invalidKafkaTopic,
 } from '../../../addons/mqtt/routes.ts'
 import { usageFailure } from '../../../../base/start-failure.ts'
-import { type CommandContext, readText } from '../context.ts'
+import { type CommandContext } from '../context.ts'
+import { readText } from '../../../config/text-file.ts'
 import { DEFAULT_DEAD_LETTER_TOPIC } from '../../../addons/mqtt/own-topics.ts'
 
 export interface RouteOptions {

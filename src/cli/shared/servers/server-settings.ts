@@ -5,8 +5,9 @@ import { toDottedKey } from '../../../config/environment.ts'
 import { joinContinuedLines, parseProperties } from '../../../../base/properties.ts'
 import { usageFailure } from '../../../../base/start-failure.ts'
 import type { Address } from '../../../net/network.ts'
-import { portNumber } from '../configuration.ts'
-import { type CommandContext, readText } from '../context.ts'
+import { portNumber } from '../../../config/port-number.ts'
+import { type CommandContext } from '../context.ts'
+import { readText } from '../../../config/text-file.ts'
 import { isWildcard } from './rest-ports.ts'
 
 export interface ServerSettings {

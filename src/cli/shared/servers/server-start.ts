@@ -15,7 +15,8 @@ import { StoreError } from '../../../security/stores.ts'
 import type { Logger } from '../../../../base/logger.ts'
 import type { LoginCluster } from './cluster-logins.ts'
 import { bootstrapOf, withClient } from '../connection.ts'
-import { type CommandContext, readText } from '../context.ts'
+import { type CommandContext } from '../context.ts'
+import { readText } from '../../../config/text-file.ts'
 import type { ServerSettings } from './server-settings.ts'
 
 /** The keys with which Confluent's servers authenticate or authorize their callers in a plugin. */

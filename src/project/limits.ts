@@ -1,13 +1,12 @@
 // samsa.yaml comes with a cloned repository, so it must not open a port beyond loopback, or make
 // Samsa read or write outside the project. The functions of this file throw StartFailure if it
 // would.
-import { usageFailure } from '../../../base/start-failure.ts'
-import { codeOf } from '../../../storage/fs/fs-error.ts'
-import { isInside, isSamePath, join, parentOf } from '../../../storage/fs/path.ts'
-import { withoutListenerPrefix } from '../../config/keys/index.ts'
-import { isLoopback } from '../../net/open-port.ts'
-import type { CommandContext } from './context.ts'
-import { exists, PROJECT_FILE } from './project-folder.ts'
+import { usageFailure } from '../../base/start-failure.ts'
+import { codeOf } from '../../storage/fs/fs-error.ts'
+import { isInside, isSamePath, join, parentOf } from '../../storage/fs/path.ts'
+import { withoutListenerPrefix } from '../config/keys/index.ts'
+import { isLoopback } from '../net/open-port.ts'
+import { exists, PROJECT_FILE, type ProjectHost } from './folder.ts'
 
 const DIRECTORY_KEYS = ['log.dir', 'log.dirs', 'metadata.log.dir']
 /** These keys join another cluster, contact another server, or move the default ports and files. */
@@ -27,7 +26,7 @@ export function isPathKey(name: string): boolean {
 
 /** Returns the value of a configuration key, with a path made relative to the working directory. */
 export function confinedSetting(
-  context: CommandContext,
+  host: ProjectHost,
   folder: string,
   name: string,
   value: string,
@@ -39,7 +38,7 @@ export function confinedSetting(
   const namesStore = key === 'sasl.jaas.config' && value.includes('.location')
   if (COMMAND_LINE_KEYS.includes(key) || namesStore)
     throw usageFailure(`${PROJECT_FILE} cannot set this key. Pass ${onCommandLine} to samsa start.`)
-  if (isPathKey(key)) return confinedPath(context, folder, value.trim())
+  if (isPathKey(key)) return confinedPath(host, folder, value.trim())
   if (key.endsWith('.url')) {
     const url = URL.parse(value.trim())
     rejectRemoteHost(url?.protocol.startsWith('http') ? url.hostname : value, onCommandLine)
@@ -62,7 +61,7 @@ export function rejectRemoteHost(host: string, option: string): void {
 }
 
 /** Returns a path from the file, relative to the working directory. */
-export function confinedPath(context: CommandContext, folder: string, text: string): string {
+export function confinedPath(host: ProjectHost, folder: string, text: string): string {
   // Accept both separators, so that a file written on Windows works everywhere.
   const names = text.split(/[/\\]/).filter((name) => name !== '' && name !== '.')
   if (/^([/\\~]|[a-z]:|$)/i.test(text) || names.includes('..') || text.includes(',')) {
@@ -73,22 +72,22 @@ export function confinedPath(context: CommandContext, folder: string, text: stri
   }
   const path = names.reduce((parent, name) => join(parent, name), folder)
   let existing = path
-  while (!exists(context, existing) && !isSamePath(existing, folder)) existing = parentOf(existing)
-  rejectIfOutside(context, folder, existing)
+  while (!exists(host, existing) && !isSamePath(existing, folder)) existing = parentOf(existing)
+  rejectIfOutside(host, folder, existing)
   return path
 }
 
 /**
  * Checks a directory that the broker writes to, with its partitions: a repository can have links.
  */
-export function rejectEscapingLinks(context: CommandContext, folder: string, directory: string) {
-  const { fs } = context
+export function rejectEscapingLinks(host: ProjectHost, folder: string, directory: string) {
+  const { fs } = host
   const subfolders = (): string[] => fs.readdir(directory).map((name) => join(directory, name))
-  if (!exists(context, directory)) return
-  rejectIfOutside(context, folder, directory)
+  if (!exists(host, directory)) return
+  rejectIfOutside(host, folder, directory)
   for (const parent of [directory, ...listed(subfolders)]) {
     for (const name of listed(() => fs.linksIn?.(parent) ?? []))
-      rejectIfOutside(context, folder, join(parent, name))
+      rejectIfOutside(host, folder, join(parent, name))
   }
 }
 
@@ -102,7 +101,7 @@ function listed(list: () => string[]): string[] {
   }
 }
 
-function rejectIfOutside({ fs }: CommandContext, folder: string, path: string): void {
+function rejectIfOutside({ fs }: ProjectHost, folder: string, path: string): void {
   if (fs.realPath === undefined) return
   const project = fs.realPath(folder)
   let target: string

@@ -1,18 +1,18 @@
 // Reads samsa.yaml, whose keys are the options of `samsa start`. The form of each value follows
 // from the option's declaration.
-import { closestMatch } from '../../../base/nearest.ts'
-import { printableLines } from '../../../base/printable.ts'
-import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
-import { join, plainPath } from '../../../storage/fs/path.ts'
-import { type Field, parseYaml } from '../../addons/seed/field.ts'
-import { brokerKey } from '../../config/keys/index.ts'
-import { checkAssignment, type ProjectSetting } from '../../config/load.ts'
-import type { OptionDeclaration } from './arguments.ts'
-import { portNumber } from './configuration.ts'
-import { type CommandContext, readText } from './context.ts'
-import { PROJECT_FILE } from './project-folder.ts'
-import { confinedPath, confinedSetting, rejectRemoteHost } from './project-limits.ts'
-import { START_OPTIONS, type StartOptionName, type StartOptions } from './start-options.ts'
+import { closestMatch } from '../../base/nearest.ts'
+import { printableLines } from '../../base/printable.ts'
+import { StartFailure, usageFailure } from '../../base/start-failure.ts'
+import { join, plainPath } from '../../storage/fs/path.ts'
+import { type Field, parseYaml } from '../addons/seed/field.ts'
+import { brokerKey } from '../config/keys/index.ts'
+import { checkAssignment, type ProjectSetting } from '../config/load.ts'
+import type { OptionDeclaration } from './option-declaration.ts'
+import { portNumber } from '../config/port-number.ts'
+import { readText } from '../config/text-file.ts'
+import { PROJECT_FILE, type ProjectHost } from './folder.ts'
+import { confinedPath, confinedSetting, rejectRemoteHost } from './limits.ts'
+import { START_OPTIONS, type StartOptionName, type StartOptions } from './options.ts'
 
 export interface ProjectFile {
   readonly path: string
@@ -43,13 +43,10 @@ export function fileKeys(): Map<string, OptionDeclaration> {
 }
 
 /** Rejects with a StartFailure that names the line. */
-export async function readProjectFile(
-  context: CommandContext,
-  folder: string,
-): Promise<ProjectFile> {
+export async function readProjectFile(host: ProjectHost, folder: string): Promise<ProjectFile> {
   const path = plainPath(join(folder, PROJECT_FILE))
   try {
-    return readKeys(context, { path, folder }, await parseYaml(path, readText(context, path)))
+    return readKeys(host, { path, folder }, await parseYaml(path, readText(host, path)))
   } catch (error) {
     // The message can quote the file.
     throw error instanceof StartFailure ? usageFailure(printableLines(error.message)) : error
@@ -67,7 +64,7 @@ export function checkAt<Result>(field: Field | undefined, check: () => Result): 
 }
 
 function readKeys(
-  context: CommandContext,
+  host: ProjectHost,
   place: Pick<ProjectFile, 'path' | 'folder'>,
   root: Field,
 ): ProjectFile {
@@ -77,7 +74,7 @@ function readKeys(
   const add = (name: string, text: string, field: Field, isLenient = false): void => {
     const origin = field.place
     if (settings.has(name)) field.fail(`${name} is also set at ${settings.get(name)!.origin}.`)
-    const value = checkAt(field, () => confinedSetting(context, place.folder, name, text))
+    const value = checkAt(field, () => confinedSetting(host, place.folder, name, text))
     if (!isLenient) checkAssignment(name, value, origin)
     settings.set(name, { name, value, origin })
   }
@@ -91,7 +88,7 @@ function readKeys(
       add(OPTION_KEYS[name as keyof typeof OPTION_KEYS], field.text(), field)
     } else {
       const items = declaration.multiple ? field.items() : [field]
-      const values = items.map((item) => valueOf(context, place.folder, name, item))
+      const values = items.map((item) => valueOf(host, place.folder, name, item))
       options[name] = declaration.multiple ? values : values[0]
       fields.set(name, items)
     }
@@ -120,7 +117,7 @@ function hintFor(key: string): string {
 }
 
 function valueOf(
-  context: CommandContext,
+  host: ProjectHost,
   folder: string,
   name: StartOptionName,
   field: Field,
@@ -129,7 +126,7 @@ function valueOf(
   if (type === 'boolean') return field.oneOf(['true', 'false']) === 'true'
   const text = field.text()
   return checkAt(field, () => {
-    if (value === 'DIR' || value === 'FILE') return confinedPath(context, folder, text)
+    if (value === 'DIR' || value === 'FILE') return confinedPath(host, folder, text)
     if (value === 'HOST') rejectRemoteHost(text, `--${name}`)
     if (value === 'N') portNumber(name, text)
     return text

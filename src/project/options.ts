@@ -1,10 +1,79 @@
-// The options of `samsa start`. They are also the keys of samsa.yaml, which other commands read
-// too.
-import type { Arguments, CommandDeclaration } from './arguments.ts'
-import { CONFIGURATION_OPTIONS } from './configuration.ts'
-import { LIKE_OPTION } from './like-option.ts'
-import { CONSOLE_OPTIONS } from './servers/console.ts'
-import { ROUTE_OPTIONS } from './servers/mqtt-options.ts'
+// The options of `samsa start`, which are also the keys of samsa.yaml. Other commands share some.
+import { DEFAULT_DEAD_LETTER_TOPIC } from '../addons/mqtt/own-topics.ts'
+import type { OptionDeclaration, OptionValues } from './option-declaration.ts'
+
+export const CONFIGURATION_OPTIONS = {
+  port: {
+    type: 'string',
+    short: 'p',
+    value: 'N',
+    doc: 'Listen for clients on port N, or on a free port if N is 0 (default: 9092)',
+  },
+  'data-dir': {
+    type: 'string',
+    short: 'd',
+    value: 'DIR',
+    doc: 'Store topics and metadata in DIR (default: ./samsa-data)',
+  },
+  set: {
+    type: 'string',
+    short: 's',
+    multiple: true,
+    value: 'KEY=VALUE',
+    doc: 'Set a configuration key, overriding the file and the environment (repeatable)',
+  },
+  override: {
+    type: 'string',
+    multiple: true,
+    value: 'KEY=VALUE',
+    doc: 'Like --set, but an unknown key causes a warning instead of an error (repeatable)',
+  },
+  'strict-config': { type: 'boolean', doc: 'Fail if the properties file contains an unknown key' },
+} as const
+
+export const LIKE_OPTION = {
+  type: 'string',
+  value: 'RELEASE',
+  brief: 'Offer only the APIs of a Kafka release, such as 3.9',
+  doc:
+    'Limit clients to the API versions and features of the given Apache Kafka release, such ' +
+    'as 3.9 (default: no limit)',
+} as const
+
+export const ROUTE_OPTIONS = {
+  route: {
+    type: 'string',
+    short: 'r',
+    multiple: true,
+    value: 'ROUTE',
+    brief:
+      "Add a route, such as 'sensors/# => readings' (repeatable, default: all to the topic 'mqtt')",
+    doc:
+      "Add a route (repeatable, default: send all MQTT messages to the Kafka topic 'mqtt'). " +
+      "For example, 'sensors/# => readings' sends MQTT messages to the Kafka topic " +
+      "'readings', and 'devices/{key} <= commands' sends records of the Kafka topic " +
+      "'commands' to MQTT. See docs/add-ons/mqtt.md for route options such as key=KEY",
+  },
+  routes: { type: 'string', value: 'FILE', doc: 'Read MQTT routes from FILE, one per line' },
+  'dead-letter-topic': {
+    type: 'string',
+    value: 'TOPIC',
+    brief: `Store unconvertible MQTT messages in TOPIC (default: ${DEFAULT_DEAD_LETTER_TOPIC})`,
+    doc:
+      'Use this Kafka topic for MQTT messages that a route cannot convert to records (default: ' +
+      `${DEFAULT_DEAD_LETTER_TOPIC})`,
+  },
+} as const
+
+export const CONSOLE_OPTIONS = {
+  'console-port': {
+    type: 'string',
+    value: 'N',
+    brief: 'Serve the web console on port N (default: 8092)',
+    doc: 'Serve the web console on port N (default: 8092, or the next free port)',
+  },
+  'no-console': { type: 'boolean', doc: 'Disable the web console' },
+} as const
 
 export const START_OPTIONS = {
   ...CONFIGURATION_OPTIONS,
@@ -105,10 +174,10 @@ export const START_OPTIONS = {
     value: 'FORMAT',
     doc: 'Set the log format: text or json (default: text)',
   },
-} as const satisfies CommandDeclaration['options']
+} as const satisfies Readonly<Record<string, OptionDeclaration>>
 
 export type StartOptionName = keyof typeof START_OPTIONS
-export type StartOptions = Arguments<{ options: typeof START_OPTIONS }>['options']
+export type StartOptions = OptionValues<typeof START_OPTIONS>
 
 /** The options that choose a port. */
 export const PORT_OPTIONS = Object.keys(START_OPTIONS).filter((name) =>

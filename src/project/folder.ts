@@ -1,0 +1,44 @@
+// Finds the project that the user is working in. The search goes from the working directory
+// upwards, and ends at a folder that has .git. Paths are relative, because a socket's path has a
+// length limit.
+import { codeOf } from '../../storage/fs/fs-error.ts'
+import type { FileSystem } from '../../storage/fs/fs.ts'
+import { join, parentOf } from '../../storage/fs/path.ts'
+import type { Environment } from '../config/environment.ts'
+
+export const PROJECT_FILE = 'samsa.yaml'
+
+/** The parts of the process that finding and reading a project need. */
+export interface ProjectHost {
+  readonly fs: FileSystem
+  readonly environment: Environment
+  readonly machine?: { absolute(path: string): string }
+}
+
+/** Returns the nearest folder that has samsa.yaml. The container image reads no such file. */
+export function declaredFolder(host: ProjectHost): string | undefined {
+  if (host.environment['SAMSA_CONTAINER'] === 'true') return undefined
+  const folder = nearestWith(host, [PROJECT_FILE, '.git'])
+  return folder !== undefined && exists(host, join(folder, PROJECT_FILE)) ? folder : undefined
+}
+
+export function exists({ fs }: Pick<ProjectHost, 'fs'>, path: string): boolean {
+  try {
+    return fs.stat(path) !== undefined
+  } catch (error) {
+    // A parent folder may be unreadable.
+    if (codeOf(error) === '') throw error
+    return false
+  }
+}
+
+export function nearestWith(host: ProjectHost, names: readonly string[]): string | undefined {
+  let folder = '.'
+  let absolute = host.machine?.absolute(folder)
+  while (!names.some((name) => exists(host, join(folder, name)))) {
+    if (absolute === undefined || parentOf(absolute) === absolute) return undefined
+    absolute = parentOf(absolute)
+    folder = folder === '.' ? '..' : join(folder, '..')
+  }
+  return folder
+}
