@@ -4,8 +4,8 @@ import type { FileHandle, FileSystem } from './fs.ts'
 import { codeOf } from './fs-error.ts'
 import { parentOf } from './path.ts'
 
-/** Returns the file's content, or undefined if it does not exist. */
-export function readFile(fs: FileSystem, path: string): Buffer | undefined {
+/** Returns the file's content, up to `maxBytes`, or undefined if it does not exist. */
+export function readFile(fs: FileSystem, path: string, maxBytes = Infinity): Buffer | undefined {
   let handle
   try {
     handle = fs.open(path, 'read')
@@ -14,7 +14,7 @@ export function readFile(fs: FileSystem, path: string): Buffer | undefined {
     throw error
   }
   try {
-    const bytes = Buffer.allocUnsafe(handle.size())
+    const bytes = Buffer.allocUnsafe(Math.min(handle.size(), maxBytes))
     let length = 0
     while (length < bytes.length) {
       const read = handle.read(bytes, length, bytes.length - length, length)

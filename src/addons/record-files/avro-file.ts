@@ -19,6 +19,7 @@ interface Header {
 }
 
 const MAGIC = Buffer.from('Obj\u0001')
+export const AVRO_MAGIC_BYTES = MAGIC.length
 const SYNC_BYTES = 16
 const MAX_BLOCK_BYTES = 100_000_000
 const KAFKA_CODECS = { snappy: 2, zstandard: 4 } as const

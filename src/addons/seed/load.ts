@@ -13,6 +13,7 @@ import { StartFailure } from '../../../base/start-failure.ts'
 import { validateTopicConfig, validateTopicConfigs } from '../../config/topic.ts'
 import { PARTS, subjectOf } from '../registry/serde/schema-choice.ts'
 import { readAcls, readUsers } from './access-fields.ts'
+import { adoptAvroSchemas } from './avro-schemas.ts'
 import { hasCopies } from './copied-partitions.ts'
 import { CopiedSchemas } from './copied-schemas.ts'
 import { type Field, parseYaml, suggestion } from './field.ts'
@@ -28,6 +29,8 @@ export interface LoadOptions {
   readonly directory: string
   /** Record timestamps must not be too far before or after its time. */
   readonly clock: Clock
+  /** Leaves out the records and the groups' offsets. Avro record files still add their schemas. */
+  readonly isStructureOnly?: boolean
   /** If it is aborted while records are read, loading rejects with its reason. */
   readonly signal?: AbortSignal | undefined
   /** Returns the value of a broker configuration key, or undefined if it has its default. */
@@ -87,12 +90,11 @@ async function readSeed(options: LoadOptions): Promise<Seed> {
   const topics: SeedTopic[] = []
   for (const [name, field] of sections.topics?.entries() ?? []) {
     checkName(name, field, names)
-    topics.push(await readTopic(name, field, { loader, catalog, defaults, options }))
+    topics.push(await readTopic(name, field, { folder, loader, catalog, defaults, options }))
   }
   const maxOffsets = new Map<SeedTopic, number[]>()
-  const offsets = (sections.groups?.entries() ?? []).flatMap(([group, field]) =>
-    readOffsets(group, field, topics, maxOffsets),
-  )
+  const groups = options.isStructureOnly ? [] : (sections.groups?.entries() ?? [])
+  const offsets = groups.flatMap(([group, field]) => readOffsets(group, field, topics, maxOffsets))
   const { schemas, compatibility } = catalog
   return { topics, schemas, compatibility, users, acls, offsets }
 }
@@ -114,6 +116,7 @@ function checkName(name: string, field: Field, names: Map<string, string>): void
 }
 
 interface Readers {
+  readonly folder: SeedFolder
   readonly loader: RecordLoader
   readonly catalog: SchemaCatalog
   /** The default broker configuration. */
@@ -121,11 +124,8 @@ interface Readers {
   readonly options: LoadOptions
 }
 
-async function readTopic(
-  name: string,
-  field: Field,
-  { loader, catalog, defaults, options }: Readers,
-): Promise<SeedTopic> {
+async function readTopic(name: string, field: Field, readers: Readers): Promise<SeedTopic> {
+  const { catalog, defaults, options } = readers
   const folder = options.directory
   if (!field.isMap && !field.isEmpty) {
     return { name, folder, partitions: field.integer(1, MAX_PARTITIONS), config: new Map() }
@@ -173,8 +173,14 @@ async function readTopic(
     replicationFactor: fields.replicas?.integer(1, MAX_REPLICAS),
     partitioner: fields.partitioner?.oneOf(PARTITIONERS),
     config,
-    data: await loader.read(fields.records?.items() ?? [], rules),
+    data: await readRecords(fields.records?.items() ?? [], rules, readers),
   }
+}
+
+async function readRecords(items: readonly Field[], rules: TopicRules, readers: Readers) {
+  if (!readers.options.isStructureOnly) return readers.loader.read(items, rules)
+  if (rules.freeSubject !== undefined) await adoptAvroSchemas(items, rules.freeSubject, readers)
+  return undefined
 }
 
 function readSetting(key: string, field: Field): [string, string] {
