@@ -84,7 +84,7 @@ export function environmentEntries(environment: Environment): EnvironmentEntry[]
 }
 
 /** Variables that declare topics for `samsa start`. They are not configuration keys. */
-const TOPIC_VARIABLES = ['KAFKA_CREATE_TOPICS', 'KAFKA_CREATE_TOPICS_SEPARATOR']
+export const TOPIC_VARIABLES = ['KAFKA_CREATE_TOPICS', 'KAFKA_CREATE_TOPICS_SEPARATOR']
 
 /** Matches the Java option that names the JAAS file. */
 export const JAAS_FILE = /(?:^|\s)-Djava\.security\.auth\.login\.config==?"?([^\s"]+)/

@@ -323,7 +323,8 @@ export function checkAssignment(name: string, value: string, origin: string): vo
  */
 const PLUG_IN_PREFIXES = ['rsm.config.', 'rlmm.config.', 'config.providers.']
 
-function isKnown(name: string): boolean {
+/** Whether a broker accepts the key. */
+export function isKnown(name: string): boolean {
   if (brokerKey(withoutListenerPrefix(name)) !== undefined) return true
   return PLUG_IN_PREFIXES.some((prefix) => name.startsWith(prefix))
 }

@@ -7,6 +7,7 @@ import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { rejectUnknownFiles } from '../../broker/controller/format.ts'
 import { claimDataDirectory, directoryFailure } from '../../config/data-directory.ts'
+import type { Environment } from '../../config/environment.ts'
 import { brokerChannel, type BrokerStatus, requestStatus } from '../shared/background-control.ts'
 import { logPath, LogReader, rotateIfFull } from '../shared/background-log.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -24,6 +25,7 @@ import { BACKGROUND_VARIABLE } from './serve.ts'
 const RIVAL_PAUSE_MS = 200
 
 export interface DetachOptions extends WantedBroker {
+  readonly environment: Environment
   readonly inMemory: boolean
   /** Whether the broker comes from samsa.yaml. */
   readonly isDeclared: boolean
@@ -48,7 +50,7 @@ export async function detach(
   const interrupted = context.stopSignal()
   let child: BrokerProcess
   try {
-    const environment = { ...context.environment, [BACKGROUND_VARIABLE]: '1' }
+    const environment = { ...options.environment, [BACKGROUND_VARIABLE]: '1' }
     child = spawn(words, environment, logPath(directory), folder)
   } catch (error) {
     throw directoryFailure(directory, error)

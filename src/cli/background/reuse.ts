@@ -13,13 +13,15 @@ import type { CommandContext } from '../shared/context.ts'
 import { errorText } from '../shared/error-text.ts'
 import { withProgress } from '../shared/with-progress.ts'
 import { commandFor } from './directory.ts'
+import { launchVariables } from './launch-variables.ts'
 import { describeStatus } from './status.ts'
 
 export interface WantedBroker {
   /** The arguments of `samsa start`. */
   readonly words: readonly string[]
   readonly directory: string
-  readonly settings: () => Promise<Launch['settings']>
+  /** Returns the settings that it would have with the variables that it keeps from a launch. */
+  readonly settingsAfter: (launch: Launch) => Promise<Launch['settings']>
   /** Whether the log has the format JSON. */
   readonly isJson: boolean
 }
@@ -33,7 +35,7 @@ export async function reuseBroker(
   running: BrokerStatus,
 ): Promise<number> {
   const { directory, isJson } = wanted
-  rejectOtherOptions(context, wanted, await launchOf(context, directory), await wanted.settings())
+  await rejectOtherOptions(context, wanted, running)
   const lines = await withProgress(context, 'apply the seed', requestSeed(directory))
   if (lines === undefined) throw stoppedMeanwhile(directory)
   if (isJson) {
@@ -54,14 +56,17 @@ export async function reuseBroker(
 /** Asks the running broker how it was started. Rejects with StartFailure. */
 export async function launchOf(context: CommandContext, directory: string): Promise<Launch> {
   const request = withProgress(context, 'respond', requestLaunch(directory))
-  const launch = await request.catch((error: unknown) => {
-    if (!(error instanceof StartFailure)) throw error
-    throw new StartFailure(
+  const failure = (reason: string) =>
+    new StartFailure(
       `Cannot get the options of the broker that is running in ${directory}. Run ` +
-        `'${commandFor(context, 'stop', directory)}', and start it again. ${error.message}`,
+        `'${commandFor(context, 'stop', directory)}', and start it again. ${reason}`,
     )
+  const launch = await request.catch((error: unknown) => {
+    throw error instanceof StartFailure ? failure(error.message) : error
   })
   if (launch === undefined) throw stoppedMeanwhile(directory)
+  // Without its variables, the next broker could lose a password or a retention.
+  if (launch.variables === undefined) throw failure('An earlier version of Samsa started it.')
   return launch
 }
 
@@ -69,25 +74,37 @@ function stoppedMeanwhile(directory: string): StartFailure {
   return new StartFailure(`The broker in ${directory} has just stopped. Run this command again.`)
 }
 
-function rejectOtherOptions(
+async function rejectOtherOptions(
   context: CommandContext,
-  { directory, words }: WantedBroker,
-  launch: Launch,
-  settings: Launch['settings'],
-): void {
+  wanted: WantedBroker,
+  { inMemory }: BrokerStatus,
+): Promise<void> {
+  const launch = await launchOf(context, wanted.directory)
+  const settings = await wanted.settingsAfter(launch)
   const names = new Set([...Object.keys(settings), ...Object.keys(launch.settings)])
   const changed = [...names].filter((name) => settings[name] !== launch.settings[name])
   if (changed.length === 0) return
+  const loss = inMemory ? '\nThat deletes all of its data, which is only in memory.' : ''
+  throw new StartFailure(
+    `A broker is already running in ${wanted.directory} with other options: ` +
+      `${joinShortened(changed, MAX_LISTED_NAMES)}.\n${adviceFor(context, wanted, launch)}${loss}`,
+  )
+}
+
+function adviceFor(context: CommandContext, { directory, words }: WantedBroker, launch: Launch) {
   const restart = `'${commandFor(context, 'restart', directory)}'`
   const commandLine = (all: readonly string[]) =>
     all.filter((word) => word !== '--detach').join('\0')
-  const advice =
-    commandLine(words) === commandLine(launch.words)
-      ? `Run ${restart} to apply the change.`
-      : `It has another command line, which ${restart} would keep. To use this one, run ` +
-        `'${commandFor(context, 'stop', directory)}' first.`
-  throw new StartFailure(
-    `A broker is already running in ${directory} with other options: ` +
-      `${joinShortened(changed, MAX_LISTED_NAMES)}.\n${advice}`,
-  )
+  if (commandLine(words) !== commandLine(launch.words)) {
+    return (
+      `It has another command line, which ${restart} would keep. To use this one, run ` +
+      `'${commandFor(context, 'stop', directory)}' first.`
+    )
+  }
+  // A script may set a variable for this command alone, which a plain restart would not get.
+  const changed = Object.entries(launchVariables(context.environment))
+    .filter(([name, value]) => launch.variables[name] !== value)
+    .map(([name]) => name)
+  const variables = changed.length === 0 ? '' : ` with the same ${changed.join(', ')}`
+  return `Run ${restart}${variables} to apply the change.`
 }

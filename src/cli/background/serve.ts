@@ -24,6 +24,7 @@ import type { BrokerDetails, CommandContext } from '../shared/context.ts'
 import { withPrivateFiles } from '../shared/private-files.ts'
 import { version } from '../shared/version.ts'
 import { type Claimant, claimSocket, isTaken } from './claim.ts'
+import { launchVariables } from './launch-variables.ts'
 
 /**
  * The environment variable that marks the background process. Its name does not start with SAMSA_,
@@ -183,12 +184,19 @@ class BrokerServer {
     if (request.name === 'launch') {
       const workingDirectory = this.#workingDirectory
       const ports = this.#ready?.allPorts ?? []
-      return { words, workingDirectory, settings: await settings(), ports } satisfies Launch
+      const variables = launchVariables(this.#context.environment)
+      return {
+        words,
+        variables,
+        workingDirectory,
+        settings: await settings(),
+        ports,
+      } satisfies Launch
     }
     if (request.name !== 'stop')
       throw usageFailure(`The broker received the unknown command '${String(request.name)}'.`)
     if (isForeground) this.#next = request.next
-    this.#stopRequest.resolve(`samsa ${request.next ?? 'stop'}`)
+    this.#stopRequest.resolve(`samsa ${request.next?.command ?? 'stop'}`)
     return this.#exit.promise
   }
 

@@ -32,8 +32,8 @@ type ControlResponse =
   | { readonly reply: unknown }
   | { readonly failure: string; readonly exitCode: number }
 
-/** The maximum size of a request. */
-const MAX_BYTES = 64 * 1024
+/** The maximum size of a request, which may have certificates from the environment. */
+const MAX_BYTES = 4 * 1024 * 1024
 /** The idle timeout for a connection that has not sent a complete request yet. */
 const IDLE_TIMEOUT_MS = 30_000
 const NAMED_PIPE_PREFIX = '\\\\.\\pipe\\'

@@ -7,8 +7,8 @@ import path from 'node:path'
 export interface Machine {
   /** Returns the host names and addresses of this machine. The first is always a name. */
   names(): readonly string[]
-  /** Resolves a path against the working directory. */
-  absolute(path: string): string
+  /** Resolves a path against a folder, by default the working directory. */
+  absolute(path: string, folder?: string): string
   /** Changes the working directory of this process. */
   changeDirectory(path: string): void
   /** Writes a file that only its owner can read. */
@@ -29,7 +29,7 @@ export function thisMachine(): Machine {
         .map(({ address }) => address)
       return [...new Set(['localhost', hostname(), ...addresses.sort()])]
     },
-    absolute: (name) => path.resolve(name),
+    absolute: (name, folder = '.') => path.resolve(folder, name),
     changeDirectory: (name) => process.chdir(name),
     writePrivateFile(name, text) {
       const temporary = `${name}.tmp`

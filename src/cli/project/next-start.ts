@@ -2,20 +2,23 @@
 // can be checked is checked while the old broker still runs.
 import { silentLogger } from '../../../base/logger.ts'
 import { kindOf } from '../../../base/failure-kind.ts'
-import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { isSamePath } from '../../../storage/fs/path.ts'
 import type { Seed } from '../../addons/seed/seed.ts'
 import { checkListeners } from '../../broker/listeners/listener-security.ts'
+import type { Environment } from '../../config/environment.ts'
 import { staticLayers } from '../../config/layers.ts'
 import { rejectUnsupported } from '../../config/supported.ts'
 import { isAlive } from '../../platform/signals.ts'
 import { commandFor } from '../background/directory.ts'
+import { launchVariables, nextEnvironment } from '../background/launch-variables.ts'
 import { POLL_INTERVAL_MS, settledStatus } from '../background/progress.ts'
 import { launchOf } from '../background/reuse.ts'
 import { describeStatus } from '../background/status.ts'
 import { rejectIfInUse, stopBroker } from '../background/stop.ts'
 import type { BrokerStatus, NextStart } from '../shared/background-control.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { errorText } from '../shared/error-text.ts'
 import { clusterAdvice, statusIn } from '../shared/project-broker.ts'
 import { exists } from '../../project/folder.ts'
 import { registryHandler } from '../shared/registry-handler.ts'
@@ -27,14 +30,16 @@ import { plannedPorts, planStart, type StartPlan, withSeed } from '../start/plan
 
 export interface Relaunch {
   readonly plan: StartPlan
+  /** The caller's environment, with the variables that are kept from the running broker. */
+  readonly environment: Environment
   readonly seed: Seed | undefined
   /** The broker that is going to be replaced. */
   readonly running: (BrokerStatus & { readonly ports: readonly number[] }) | undefined
 }
 
 /**
- * Plans a start with today's files and the running broker's command line, and loads its seed. Moves
- * this process to that broker's working directory. Rejects with StartFailure.
+ * Plans a start with today's files and the running broker's command line and variables, and loads
+ * its seed. Moves this process to that broker's working directory. Rejects with StartFailure.
  */
 export async function planRelaunch(context: CommandContext, directory: string): Promise<Relaunch> {
   const { machine } = context
@@ -50,7 +55,12 @@ export async function planRelaunch(context: CommandContext, directory: string): 
       throw new StartFailure(`The broker's folder ${launch.workingDirectory} is gone. ${stop}`)
     machine?.changeDirectory(launch.workingDirectory)
   }
-  const plan = await planStart(context, launch?.words ?? ['--detach'])
+  const environment = nextEnvironment(launch?.variables ?? {}, context.environment)
+  const kept = keptNames(context, environment)
+  if (kept !== '')
+    context.error(errorText(context, `Keeping the broker's ${kept} until 'samsa stop'.`))
+  const ofStart = { ...context, environment }
+  const plan = await planStart(ofStart, launch?.words ?? ['--detach'])
   if (launch === undefined && plan.project === undefined) throw notRunning(context, directory)
   if (!isSameDirectory(context, absolute(plan.directory), expected)) {
     if (launch === undefined) throw notRunning(context, directory)
@@ -61,10 +71,18 @@ export async function planRelaunch(context: CommandContext, directory: string): 
   }
   // The start repeats the warnings.
   const log = { ...silentLogger, info: (message: string) => context.error(`${message}\n`) }
-  const { seeding } = await withSeed(context, plan, log)
+  const { seeding } = await withSeed(ofStart, plan, log)
   rejectUnsupported(plan.config)
   checkListeners(context, staticLayers(plan.config))
-  return { plan, seed: seeding?.seed, running: status && { ...status, ports: launch!.ports } }
+  const running = status && { ...status, ports: launch!.ports }
+  return { plan, environment, seed: seeding?.seed, running }
+}
+
+/** Lists the variables that the next start gets from the running broker, and not from the caller. */
+function keptNames(context: CommandContext, next: Environment): string {
+  return Object.keys(launchVariables(next))
+    .filter((name) => context.environment[name] === undefined)
+    .join(', ')
 }
 
 async function rejectOtherBrokers(context: CommandContext, directory: string): Promise<void> {
@@ -125,14 +143,33 @@ export async function checkSchemas(context: CommandContext, next: Relaunch): Pro
 /** Stops the running broker, deletes its data for a reset, and starts it again. */
 export async function relaunch(
   context: CommandContext,
-  { plan, running }: Relaunch,
-  kind: NextStart,
+  next: Relaunch,
+  command: NextStart['command'],
 ): Promise<number> {
-  const { directory } = plan
-  if (running !== undefined) await stopBroker(context, directory, kind)
-  if (running?.isForeground) return waitForForeground(context, directory, running.pid)
-  if (kind === 'reset') await eraseData(context, plan)
-  return startDetached(context, plan)
+  const { plan, environment, running } = next
+  const variables = launchVariables(environment)
+  if (running !== undefined) await stopBroker(context, plan.directory, { command, variables })
+  let exitCode = EXIT_FAILURE
+  try {
+    exitCode = await startAgain(context, next, command)
+    return exitCode
+  } finally {
+    const kept = keptNames(context, environment)
+    if (exitCode !== 0 && kept !== '')
+      context.error(
+        errorText(context, `The broker has stopped, so set ${kept} again for its next start.`),
+      )
+  }
+}
+
+async function startAgain(
+  context: CommandContext,
+  { plan, environment, running }: Relaunch,
+  command: NextStart['command'],
+): Promise<number> {
+  if (running?.isForeground) return waitForForeground(context, plan.directory, running.pid)
+  if (command === 'reset') await eraseData(context, plan)
+  return startDetached(context, plan, environment)
 }
 
 async function waitForForeground(context: CommandContext, directory: string, pid: number) {

@@ -11,7 +11,8 @@ export const restartDeclaration = {
   name: 'restart',
   summary:
     "Start the project's broker again with the present samsa.yaml and seed. It keeps its data on " +
-    'disk and the options of its command line. A mistake in the files leaves it running',
+    'disk, its command line and the variables that configure it. A mistake in the files leaves ' +
+    'it running',
   operands: [],
   options: DIRECTORY_OPTION,
   examples: ['samsa restart'],

@@ -13,12 +13,18 @@ export type BrokerRequest =
   | { readonly name: 'stop'; readonly next?: NextStart | undefined }
 
 /** Makes a broker in the foreground start again in its own process, after it has stopped. */
-export type NextStart = 'restart' | 'reset'
+export interface NextStart {
+  readonly command: 'restart' | 'reset'
+  /** All variables that are to configure the broker. */
+  readonly variables: Launch['variables']
+}
 
 /** The reply to `launch`, which says how the broker was started. */
 export interface Launch {
   /** The arguments of `samsa start`. */
   readonly words: readonly string[]
+  /** The environment variables that configure the broker. */
+  readonly variables: Readonly<Record<string, string>>
   readonly workingDirectory: string
   /** A hash of each option and configuration key that is set, by name. */
   readonly settings: Readonly<Record<string, string>>

@@ -13,6 +13,7 @@ import { warningsExceptNotice, zooKeeperNotice } from '../../config/zookeeper.ts
 import type { Address } from '../../net/network.ts'
 import type { Query, Reports } from '../../telemetry/report.ts'
 import { Telemetry } from '../../telemetry/telemetry.ts'
+import { replacedVariables } from '../background/launch-variables.ts'
 import { BACKGROUND_VARIABLE, type Registration, serve } from '../background/serve.ts'
 import type { ConsolePort } from '../process/console-port.ts'
 import { CLUSTER_NODE_VARIABLE, CLUSTER_SHUTDOWN } from '../process/process-life.ts'
@@ -40,10 +41,11 @@ import { withServerLog } from './server-log.ts'
 import { startWithTimeline } from './timeline.ts'
 
 export async function start(
-  context: CommandContext,
+  first: CommandContext,
   words: readonly string[],
   startBroker: StartBroker,
 ): Promise<number> {
+  let context = first
   let plan = await planStart(context, words)
   if (plan.options.detach && context.environment[BACKGROUND_VARIABLE] === undefined)
     return (await import('./launch.ts')).startDetached(context, plan)
@@ -55,8 +57,9 @@ export async function start(
     const ofThisStart = { ...context, uptime, stopSignal: () => stopped }
     const { exitCode, next } = await servePlan(ofThisStart, plan, startBroker)
     if (next === undefined || exitCode !== 0) return exitCode
+    context = { ...context, environment: replacedVariables(context.environment, next.variables) }
     plan = await planStart(context, words)
-    if (next === 'reset') await (await import('./erase.ts')).eraseData(context, plan)
+    if (next.command === 'reset') await (await import('./erase.ts')).eraseData(context, plan)
   }
 }
 

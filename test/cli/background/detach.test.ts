@@ -61,9 +61,9 @@ function spawnerOf(startBroker: StartBroker): SpawnBroker {
 
 function startDetached(spawn = spawnerOf(readyBroker), context = contextOnDisk(), memory = false) {
   const words = ['--detach', '--data-dir', directory, ...(memory ? ['--memory'] : [])]
-  const settings = async () => settingsOf(context, await planStart(context, words))
-  const options = { words, directory, inMemory: memory, isDeclared: false, isJson: false, settings }
-  return detach(context, options, spawn)
+  const settingsAfter = async () => settingsOf(context, await planStart(context, words))
+  const options = { words, directory, inMemory: memory, isDeclared: false, isJson: false }
+  return detach(context, { ...options, environment: {}, settingsAfter }, spawn)
 }
 
 test('returns when the broker is ready, and status and stop then find it', async () => {
@@ -182,7 +182,8 @@ test.each(['/dev/stdin', '/dev/fd/63'])(
       inMemory: false,
       isDeclared: false,
       isJson: false,
-      settings: async () => ({}),
+      environment: {},
+      settingsAfter: async () => ({}),
     }
     const exiting: SpawnBroker = () => ({ pid: 1, exited: Promise.resolve(0), terminate() {} })
     await expect(detach(contextOnDisk(), options, exiting)).rejects.toThrow(`Cannot use ${file}`)

@@ -39,8 +39,9 @@ export async function repository(files: Record<string, string> = {}) {
   }
   const children: (() => Promise<unknown>)[] = []
   /** Starts a broker in the foreground, and resolves with its port when it is ready. */
-  const foreground = async (...words: string[]) => {
-    const child = spawn(process.execPath, [program, 'start', ...words], { cwd: root, env: {} })
+  const foreground = async (words: string[] = [], { folder = '.', env = {} } = {}) => {
+    const cwd = path.join(root, folder)
+    const child = spawn(process.execPath, [program, 'start', ...words], { cwd, env })
     const exited = once(child, 'exit').then(([code]) => code)
     const end = () => (child.kill('SIGTERM'), exited)
     children.push(end)

@@ -213,11 +213,11 @@ fullTest(
   async () => {
     const { root, ok, foreground, status } = await repository()
     const words = ['--memory', '--no-console', '--port=0']
-    const only = await foreground(...words)
+    const only = await foreground(words)
     await only.end()
     expect(fs.readdirSync(root)).toEqual(['.git'])
-    const first = await foreground(...words)
-    await foreground(...words)
+    const first = await foreground(words)
+    await foreground(words)
     expect((await status()).pid).toBe(first.pid)
     await ok(['start', '--detach', ...words])
     expect((await status()).isForeground).toBe(false)
