@@ -17,6 +17,10 @@ export const SEEDED = 'samsa.seeded'
 export const ERASING = '.samsa-erasing'
 /** Marks a data directory from the end of `samsa reset` until it is formatted again. */
 export const ERASED = '.samsa-erased'
+/** The lowest producer ID that no broker of the project has given out, in decimal. */
+export const USED_PRODUCER_IDS = '.samsa-producer-ids'
+/** The schema of each ID that the project's registry has given out. */
+export const USED_SCHEMA_IDS = '.samsa-schema-ids'
 export const CLEAN_SHUTDOWN = '.kafka_cleanshutdown'
 /** An empty file in the directory of a partition that failed to open because it is damaged. */
 export const DAMAGE_MARKER = 'samsa.damaged'

@@ -6,6 +6,13 @@ import type { Change, StoredSchema } from './changes.ts'
 import type { Config, Level, Mode } from './config.ts'
 import { asUuid, type Content, guidOf, isSameContent, type Reference } from './content.ts'
 import {
+  type FormerSchema,
+  FormerSchemas,
+  idKey,
+  idOfSubject,
+  referenceToId,
+} from './former-schemas.ts'
+import {
   contextOf,
   DEFAULT_CONTEXT,
   GLOBAL_CONTEXT,
@@ -33,6 +40,8 @@ export const LATEST = -1
 const MAX_NOOP_BYTES = 512 * 1024
 
 export class Catalog {
+  /** The schemas that `forget` has removed. */
+  readonly former = new FormerSchemas()
   readonly #defaultLevel: Level
   /** The versions of each subject in ascending order, including soft-deleted ones. */
   readonly #subjects = new Map<string, Version[]>()
@@ -43,8 +52,6 @@ export class Catalog {
   readonly #modes = new Map<string, Mode>()
   readonly #contexts = new Set<string>()
   readonly #maxIds = new Map<string, number>()
-  /** The versions that `forget` removed, indexed by ID, by GUID, and by subject and version. */
-  readonly #forgotten = new Index()
 
   constructor(defaultLevel: Level) {
     this.#defaultLevel = defaultLevel
@@ -97,17 +104,9 @@ export class Catalog {
    * reusing one for a different schema would decode records incorrectly.
    */
   forget(): void {
-    for (const stored of [...this.#subjects.values()].flat()) {
-      const keys = [idKey(contextOf(stored.subject), stored.id), stored.guid, versionKey(stored)]
-      for (const key of keys) {
-        for (const old of this.#forgotten.get(key)) {
-          if (old.id === stored.id && old.subject === stored.subject)
-            this.#forgotten.delete(key, old)
-        }
-        this.#forgotten.add(key, stored)
-      }
-      this.#remove(stored.subject, stored.version)
-    }
+    const versions = [...this.#subjects.values()].flat()
+    for (const stored of versions) this.former.add(this.asFormer(stored))
+    for (const stored of versions) this.#remove(stored.subject, stored.version)
     for (const settings of [this.#configs, this.#modes, this.#contexts]) settings.clear()
   }
 
@@ -163,16 +162,42 @@ export class Catalog {
     return this.#byGuid.get(guid)
   }
 
-  /** Returns the version that an ID key, GUID or version key referred to before `forget`. */
-  forgotten(key: string): Version | undefined {
-    return this.#forgotten.get(key).at(-1)
+  asFormer(stored: Version): FormerSchema {
+    const referenceIds = this.#referenceIds(stored.subject, stored)
+    return { ...stored, deleted: true, referenceIds }
+  }
+
+  /** Returns a former schema with references that still lead to the schemas that it used. */
+  resolvable(former: FormerSchema | undefined): Version | undefined {
+    if (former === undefined) return undefined
+    const current = this.#referenceIds(former.subject, former)
+    const references = former.references.map((reference, i) => {
+      const id = former.referenceIds[i] ?? null
+      if (id === null || id === current[i]) return reference
+      return referenceToId(targetOf(former.subject, reference), id)
+    })
+    return { ...former, references }
+  }
+
+  /** Returns the schema that a reference from `resolvable` names by its ID. */
+  referencedById(subject: string): Version | undefined {
+    const id = idOfSubject(subject)
+    if (id === undefined) return undefined
+    const context = contextOf(subject)
+    const found = this.withId(context, id)[0] ?? this.resolvable(this.former.withId(context, id))
+    if (found === undefined) return undefined
+    return { ...found, subject, version: 1, deleted: false }
   }
 
   /** Returns the ID that this content has in the context, under any subject. */
   idOf(context: string, content: Content): number | undefined {
     const guid = guidOf(content)
-    const isFree = ({ id }: Version): boolean => this.withId(context, id).length === 0
-    return [...this.#byGuid.get(guid), ...this.#forgotten.get(guid).filter(isFree)].find(
+    const referenceIds = this.#referenceIds(joinSubject(context, ''), content).join()
+    const former = this.former
+      .withGuid(guid)
+      .filter((one) => this.withId(context, one.id).length === 0)
+      .filter((one) => one.referenceIds.join() === referenceIds)
+    return [...this.#byGuid.get(guid), ...former].find(
       (one) => contextOf(one.subject) === context && isSameContent(one, content),
     )?.id
   }
@@ -249,6 +274,13 @@ export class Catalog {
     return modes.find((mode) => mode !== undefined) ?? 'READWRITE'
   }
 
+  #referenceIds(subject: string, { references }: Content): (number | null)[] {
+    return references.map((reference) => {
+      const target = targetOf(subject, reference)
+      return this.version(target.subject, target.version, true)?.id ?? null
+    })
+  }
+
   #mayHaveId(subject: string, { id, schema }: StoredSchema): boolean {
     const other = this.#byId.first(idKey(contextOf(subject), id))
     return other === undefined || other.schema === schema
@@ -296,10 +328,6 @@ export class Catalog {
  */
 export function targetOf(subject: string, reference: Reference): Reference {
   return { ...reference, subject: qualifySubject(reference.subject, contextOf(subject)) }
-}
-
-export function idKey(context: string, id: number): string {
-  return `id ${id} ${context}`
 }
 
 export function versionKey({ subject, version }: Pick<Version, 'subject' | 'version'>): string {

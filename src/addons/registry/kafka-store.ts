@@ -19,6 +19,7 @@ import type { Change } from './changes.ts'
 import { Conditions } from './conditions.ts'
 import type { Level } from './config.ts'
 import { Election, type ElectionOptions, type Term, urlOf } from './election.ts'
+import type { IdJournal } from './id-journal.ts'
 import { LateWrites } from './late-writes.ts'
 import { messageOf, restError } from './errors.ts'
 import { MEDIA_TYPE, type Store } from './registry.ts'
@@ -34,6 +35,8 @@ export interface KafkaStoreOptions extends TopicOptions, ElectionOptions {
   readonly network: Network
   /** The TLS settings for forwarding to registries that use HTTPS. */
   readonly tls: () => ClientTls
+  /** The IDs that must keep their meaning if the topic is deleted while no registry runs. */
+  readonly usedIds?: IdJournal | undefined
 }
 
 /**
@@ -78,6 +81,7 @@ export class KafkaStore implements Store {
     this.#options = options
     this.topic = options.topic
     this.catalog = new Catalog(options.level)
+    options.usedIds?.restore(this.catalog)
     this.#conditions = new Conditions(options.client.clock)
     this.#lateWrites = new LateWrites(this.catalog)
     const target = { apply: this.#apply.bind(this), forget: () => this.#forget() }
@@ -156,7 +160,8 @@ export class KafkaStore implements Store {
   }
 
   #apply(change: Change, ts: number): boolean {
-    if (this.#lateWrites.apply(change, ts, this.#isWriter())) return true
+    const apply = (): boolean => this.#lateWrites.apply(change, ts, this.#isWriter())
+    if (this.#options.usedIds?.follow(this.catalog, change, apply) ?? apply()) return true
     const term = this.#election.term()
     if (term?.isOwn === true && !this.#lateWrites.isEmpty && !this.#isCorrectionDue) {
       this.#isCorrectionDue = true

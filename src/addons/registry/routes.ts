@@ -9,7 +9,7 @@ import {
 } from '../../net/rest/exchange.ts'
 import { jsonBodyOf } from '../../net/rest/json-body.ts'
 import { router } from '../../net/rest/routes.ts'
-import { type Catalog, idKey, LATEST, targetOf, type Version } from './catalog.ts'
+import { type Catalog, LATEST, targetOf, type Version } from './catalog.ts'
 import type { Change } from './changes.ts'
 import { readMode } from './config.ts'
 import { asUuid, isSameContent } from './content.ts'
@@ -182,9 +182,9 @@ function withId(call: Call): Version[] {
   }
   const all = catalog.withId(context, id)
   if (all.length > 0) return all
-  const forgotten = catalog.forgotten(idKey(context, id))
-  if (forgotten === undefined) throw noSchema(values[0])
-  return [{ ...forgotten, deleted: true }]
+  const former = catalog.resolvable(catalog.former.withId(context, id))
+  if (former === undefined) throw noSchema(values[0])
+  return [former]
 }
 
 function usesOfId(call: Call): Pick<Version, 'subject' | 'version'>[] {
@@ -195,7 +195,9 @@ function usesOfId(call: Call): Pick<Version, 'subject' | 'version'>[] {
 
 async function schemaOfGuid(call: Call): Promise<RestResponse> {
   const guid = asUuid(call.values[0]!)
-  const stored = call.catalog.withGuid(guid)[0] ?? call.catalog.forgotten(guid)
+  const { catalog } = call
+  const stored =
+    catalog.withGuid(guid)[0] ?? catalog.resolvable(catalog.former.withGuid(guid).at(-1))
   if (stored === undefined) throw noSchema(guid)
   // A GUID does not belong to a context, so its references must be qualified.
   const references = unlessEmpty(stored.references.map((each) => targetOf(stored.subject, each)))
@@ -509,6 +511,8 @@ function versionOf(call: Call, withDeleted = flagOf(call.request, 'deleted')): V
       call.catalog.version(candidate, number, withDeleted)
     if (found !== undefined) return found
   }
+  const byId = number === 1 ? call.catalog.referencedById(subject) : undefined
+  if (byId !== undefined) return byId
   throw subjects.length === 0 ? noSubject(subject) : noVersion(number)
 }
 

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto'
 import { startOf } from '../../../base/printable.ts'
 import { RestError } from '../../net/rest/exchange.ts'
-import { type Catalog, LATEST, targetOf, type Version, versionKey } from './catalog.ts'
+import { type Catalog, LATEST, targetOf, type Version } from './catalog.ts'
 import type { Level } from './config.ts'
 import type { Content, Reference } from './content.ts'
 import type { SchemaProcessor, SchemaJob } from './schema-jobs.ts'
@@ -179,7 +179,7 @@ export class SchemaTexts {
     const { subject, version, name } = target
     const found =
       this.#catalog.version(subject, version, withDeleted) ??
-      (withDeleted ? this.#catalog.forgotten(versionKey(target)) : undefined)
+      (withDeleted ? this.#catalog.referencedById(subject) : undefined)
     if (found !== undefined) return found
     throw invalid(
       `the reference ${name} points to version ${version} of '${subject}', which does not exist`,

@@ -89,11 +89,7 @@ export function nodeOf(
     verifications: new Verifications((id) => env.survivors?.hasProducer(id) === true),
     brokers: links,
     toBrokers,
-    producerIds: new ProducerIds((done) => {
-      const brokerEpoch = deps.metadata.brokerEpoch()
-      const firstAtLeast = env.firstProducerId ?? 0
-      allocateProducerIds({ id, metadata }, { brokerEpoch, firstAtLeast }, done)
-    }),
+    producerIds: producerIdsOf(env, { id, metadata }, deps),
     fetchSessions: fetchSessionsOf(env),
     quotas: clientQuotas(quotaEnv, (name) => listeners.isController(name)),
     leaderThrottle: replicationThrottle('leader', quotaEnv),
@@ -150,4 +146,19 @@ function listenerAccessors(
 function releaseCapOf({ config }: BrokerEnvironment): ReleaseCap | null {
   const like = config.get('samsa.like')
   return like === null ? null : new ReleaseCap(like)
+}
+
+function producerIdsOf(
+  { usedProducerIds, firstProducerId = 0 }: BrokerEnvironment,
+  node: Pick<Node, 'id' | 'metadata'>,
+  deps: NodeDeps,
+): ProducerIds {
+  const firstAtLeast = usedProducerIds?.next ?? firstProducerId
+  return new ProducerIds((done) => {
+    const brokerEpoch = deps.metadata.brokerEpoch()
+    allocateProducerIds(node, { brokerEpoch, firstAtLeast }, (block) => {
+      if ('first' in block) usedProducerIds?.record(block.first + block.length)
+      done(block)
+    })
+  })
 }

@@ -20,6 +20,8 @@ import {
   readCleanShutdown,
   readMetaProperties,
   removeCleanShutdown,
+  USED_PRODUCER_IDS,
+  USED_SCHEMA_IDS,
   writeMetaProperties,
 } from '../../../storage/directory/identity.ts'
 import { BACKGROUND_FILES } from '../../../storage/directory/background-files.ts'
@@ -228,6 +230,7 @@ const ALLOWED_FILES = new Set([
   `${CLEAN_SHUTDOWN}.tmp`,
   RESERVE_FILE,
   ...BACKGROUND_FILES,
+  ...[USED_PRODUCER_IDS, USED_SCHEMA_IDS].flatMap((name) => [name, `${name}.tmp`]),
   // Placeholders for version control, and files that file managers and file systems create.
   '.gitkeep',
   '.keep',

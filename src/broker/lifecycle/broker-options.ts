@@ -45,6 +45,15 @@ export interface BrokerOptions extends FixtureHooks {
   readonly telemetry?: Telemetry | undefined
   /** Provides the reports for `samsa findings` and `samsa flow`. */
   readonly inquire?: Inquire | undefined
+  readonly usedProducerIds?: UsedProducerIds | undefined
+}
+
+/** The producer IDs of earlier brokers, whose data is gone but whose clients may still run. */
+export interface UsedProducerIds {
+  /** The lowest unused ID, if it is known. It takes precedence over `firstProducerId`. */
+  readonly next: number | undefined
+  /** Called with the end of each new block of IDs, before a producer gets one of them. */
+  record(next: number): void
 }
 
 export interface HostInterfaces {

@@ -46,6 +46,7 @@ export interface BrokerEnvironment extends HostInterfaces {
   readonly inquire: BrokerOptions['inquire']
   readonly onEvent: BrokerOptions['onEvent']
   readonly onRecordsLost: BrokerOptions['onRecordsLost']
+  readonly usedProducerIds: BrokerOptions['usedProducerIds']
   /** Logs a message at the given level. */
   readonly note: LogLine
   /**
@@ -101,6 +102,7 @@ export function createEnvironment(
     inquire: options.inquire,
     onEvent: options.onEvent,
     onRecordsLost: options.onRecordsLost,
+    usedProducerIds: options.usedProducerIds,
     note,
     unexpected,
     abortable: (waited) => (ended === undefined ? waited : Promise.race([waited, ended])),

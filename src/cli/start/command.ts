@@ -39,6 +39,7 @@ import { logOf, planStart, type StartPlan, withPorts, withSeed } from './plan.ts
 import type { RunningBroker, StartBroker } from './running-broker.ts'
 import { withServerLog } from './server-log.ts'
 import { startWithTimeline } from './timeline.ts'
+import { UsedIds } from './used-ids.ts'
 
 export async function start(
   first: CommandContext,
@@ -102,7 +103,10 @@ async function prepare(context: CommandContext, declared: StartPlan, registratio
   rejectUnsupported(plan.config)
   rejectSplitCluster(context, plan.config, plan.options.memory)
   writeClientFiles(context, log)
-  return { plan, seeding, log }
+  // A second broker in the same project has other addresses, and so other clients.
+  const isProjects = plan.project !== undefined && !registration.isTaken
+  const usedIds = isProjects ? new UsedIds(context.fs, plan.directory, log) : undefined
+  return { plan, seeding, log, usedIds, ids: { usedProducerIds: usedIds?.producers() } }
 }
 
 async function runBroker(
@@ -111,11 +115,11 @@ async function runBroker(
   registration: Registration,
   startBroker: StartBroker,
 ): Promise<number> {
-  const { plan, seeding, log } = await prepare(context, declared, registration)
+  const { plan, seeding, log, usedIds, ids } = await prepare(context, declared, registration)
   const { config, options, secure } = plan
   const token = portToken(config, context.random)
   const environment = { context, config, log, token }
-  const ports = await OtherPorts.take({ ...environment, seeding }, options)
+  const ports = await OtherPorts.take({ ...environment, seeding, usedIds }, options)
   const stopSignal = context.stopSignal()
   const { failure, failed } = failureSignal()
   let given: string | undefined
@@ -128,7 +132,7 @@ async function runBroker(
   const events = new EventLog(environment)
   const { onEvent, onRecordsLost } = events
   const watchers = { telemetry, observer, inquire, leniencies, onEvent, onRecordsLost }
-  const inputs = { config, memory: options.memory, log, failed, givenUp, ...watchers }
+  const inputs = { config, memory: options.memory, log, failed, givenUp, ...watchers, ...ids }
   let broker: RunningBroker
   try {
     broker = await startWithTimeline(context.clock, ports.startBroker ?? startBroker, inputs)

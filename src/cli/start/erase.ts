@@ -3,10 +3,12 @@ import { StartFailure } from '../../../base/start-failure.ts'
 import { eraseLogDirectory, hasBrokerData } from '../../../storage/directory/erase.ts'
 import { MIRROR_STATE } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { directoryFailure, lockOrFail } from '../../config/data-directory.ts'
+import { createDataDirectory, directoryFailure, lockOrFail } from '../../config/data-directory.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { exists } from '../../project/folder.ts'
 import type { StartPlan } from './plan.ts'
+import { recordStoredIds } from './stored-ids.ts'
+import { UsedIds } from './used-ids.ts'
 
 /**
  * Returns the directory that a reset empties, or undefined for a broker in memory. Throws
@@ -44,6 +46,8 @@ export async function eraseData(context: CommandContext, plan: StartPlan): Promi
     const inUse = `Another broker is using ${directory}, so its data was not deleted.`
     const lock = await lockOrFail(fs, directory, inUse)
     try {
+      createDataDirectory(fs, plan.directory)
+      await recordStoredIds(fs, directory, new UsedIds(fs, plan.directory))
       eraseLogDirectory(fs, directory)
     } finally {
       lock.release()

@@ -16,6 +16,7 @@ import type { MqttEndpoint, MqttOptions } from './mqtt.ts'
 import type { RegistryEndpoint } from './schema-registry.ts'
 import type { Seeding } from './seed.ts'
 import type { ProxyEndpoint } from './rest-proxy.ts'
+import type { UsedIds } from './used-ids.ts'
 
 export interface PortOptions extends MqttOptions {
   readonly 'mqtt-port': string | undefined
@@ -31,6 +32,7 @@ export interface PortEnvironment {
   /** The password of the control port and the console. */
   readonly token?: PortToken | undefined
   readonly seeding?: Seeding | undefined
+  readonly usedIds?: UsedIds | undefined
 }
 
 export class OtherPorts {
@@ -64,7 +66,7 @@ export class OtherPorts {
       const own = hasClients
         ? (control ?? (await import('./own-broker.ts')).ownBroker(undefined, seeding?.network()))
         : undefined
-      seeding?.attach(own!)
+      seeding?.attach(own!, environment.usedIds)
       registry = await takeRegistry(environment, options['schema-registry-port'], own)
       proxy = await takeProxy(environment, options['rest-port'], own)
       const mqtt = await takeMqtt(environment, options, own)

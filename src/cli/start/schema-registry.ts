@@ -46,6 +46,7 @@ export async function takeRegistryPort(
   if (listener === undefined)
     throw usageFailure(`${OPTION} requires a broker, but this node is only a controller.`)
   const network = await context.network()
+  const usedIds = await environment.usedIds?.schemas()
   const rejected = rejectionLogger(context.clock, log, 'a schema registry client')
   const guard = registryGuard(
     listener,
@@ -81,6 +82,7 @@ export async function takeRegistryPort(
           like: config.get('samsa.like'),
           log,
           network,
+          usedIds,
           identity: { scheme, host, port: bound.port, isEligible: true },
           tls: () => ({
             checksHost: true,

@@ -19,6 +19,7 @@ import { retentionSettings, seedCluster } from '../shared/servers/seeding.ts'
 import { parseTopicOption, topicsInEnvironment } from '../../addons/seed/topic-option.ts'
 import { type OwnBroker, toOwnCluster } from './own-broker.ts'
 import { markAsSeeded } from './seeded-directory.ts'
+import type { UsedIds } from './used-ids.ts'
 
 interface SeedFlags {
   readonly seed: string | undefined
@@ -62,6 +63,7 @@ export class Seeding {
   /** Lets each held connection proceed. Undefined once clients are no longer held back. */
   #heldConnections: Map<Socket, () => void> | undefined = new Map()
   #ownBroker: OwnBroker | undefined
+  #usedIds: UsedIds | undefined
 
   private constructor(environment: SeedingEnvironment, seed: Seed, flags: SeedFlags) {
     this.#environment = environment
@@ -160,7 +162,8 @@ export class Seeding {
   }
 
   /** Call this before the broker starts. */
-  attach(own: OwnBroker): void {
+  attach(own: OwnBroker, usedIds?: UsedIds): void {
+    this.#usedIds = usedIds
     this.#ownBroker = own
   }
 
@@ -228,6 +231,7 @@ export class Seeding {
       resetCommand,
       registry: registry?.serve,
       registryUrl: registry?.url,
+      usedIds: () => this.#usedIds?.schemas(),
       beforeTopics: () => Promise.resolve(this.#setRegistered()),
       // A running broker outlives a failure, after which the next attempt has to resume.
       isDurable: isOnDisk || seed !== this.seed,

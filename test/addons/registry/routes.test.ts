@@ -381,6 +381,30 @@ test('a reset removes all subjects, and never reassigns an id to another schema'
   expect([await register('a', ONE), await register('b', MONEY)]).toEqual([3, 1])
 })
 
+test('a schema keeps its references if a reset gives their versions other schemas', async () => {
+  const { sendRequest, register, registry } = await inMemory()
+  const inEuros = { schema: MONEY.schema.replace('cents', 'euros') }
+  expect([await register('money', MONEY), await register('pay', paying())]).toEqual([1, 2])
+  registry.reset()
+  expect([await register('money', inEuros), await register('pay', paying())]).toEqual([3, 4])
+  const [{ subject, version }] = (await sendRequest('GET /schemas/ids/2')).references
+  expect(await sendRequest(`GET /subjects/${subject}/versions/${version}`)).toMatchObject(MONEY)
+  expect(await sendRequest('GET /subjects')).toEqual(['money', 'pay'])
+  registry.reset()
+  expect([await register('money', MONEY), await register('pay', paying())]).toEqual([1, 2])
+  expect((await sendRequest('GET /schemas/ids/4?format=resolved')).schema).toContain('euros')
+})
+
+test('an id that an import has taken does not return to its earlier schema', async () => {
+  const { sendRequest, register, registry } = await inMemory()
+  await register('a', ONE)
+  registry.reset()
+  await sendRequest('PUT /mode/b', { mode: 'IMPORT' })
+  await register('b', { ...MONEY, id: 1, version: 1 })
+  registry.reset()
+  expect([await register('a', ONE), await register('b', MONEY)]).toEqual([2, 1])
+})
+
 test('force=true registers an incompatible schema, but not an invalid one', async () => {
   const { register, sendRequest } = await inMemory()
   await register('a', { schema: '"int"' })

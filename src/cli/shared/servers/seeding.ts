@@ -1,5 +1,6 @@
 // The seeding that `samsa start` and `samsa cluster start` share.
 import type { Logger } from '../../../../base/logger.ts'
+import type { IdJournal } from '../../../addons/registry/id-journal.ts'
 import { type ApplyOptions, applySeed } from '../../../addons/seed/apply.ts'
 import { waitForTopics } from '../../../addons/seed/reload.ts'
 import { changeLines } from '../../../addons/seed/report.ts'
@@ -18,6 +19,8 @@ export interface SeedTarget extends Pick<
   readonly log: Logger
   /** Without a registry, a temporary one writes the seed's schemas to the `_schemas` topic. */
   readonly registry?: RestHandler | undefined
+  /** Opens the journal for that temporary registry. */
+  readonly usedIds?: () => Promise<IdJournal> | undefined
   readonly isDurable: boolean
   readonly keepsRecords: boolean
   readonly expectsBrokers: boolean
@@ -74,13 +77,14 @@ export function retentionSettings(seed: Seed): string[] {
 async function temporaryRegistry(
   context: CommandContext,
   cluster: SeedTarget['cluster'],
-  { log }: Pick<SeedTarget, 'log'>,
+  { log, usedIds }: Pick<SeedTarget, 'log' | 'usedIds'>,
 ) {
   const { REGISTRY_DEFAULTS, startRegistry } = await import('./registry-parts.ts')
   return startRegistry(context, cluster, {
     ...REGISTRY_DEFAULTS,
     // The seed's schemas were validated for the broker's release, so use the more lenient rules.
     like: '3.9',
+    usedIds: await usedIds?.(),
     log: { ...log, info: (message, fields) => log.debug(message, fields) },
     network: await context.network(),
     identity: { scheme: 'http', host: 'localhost', port: 0, isEligible: true },
