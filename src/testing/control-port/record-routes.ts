@@ -45,7 +45,8 @@ export const recordRoutes: readonly Route[] = [
     path: '/topics/{topic}/wait',
     summary:
       'Wait for a record that matches all given fields, and return it. Without fields or a ' +
-      'count, return the first record that no wait of the test or its set-up has returned',
+      "count, return the next record. That skips a seed's records, those that this port wrote " +
+      'before the test, and those that a wait has returned',
     query: {
       decode,
       trace,

@@ -22,7 +22,7 @@ export interface Goal {
   /** The key that the wait's condition names. */
   readonly key?: string | undefined
   readonly nearMiss?: NearMiss | undefined
-  /** Whether the wait accepts any record that no earlier wait has returned. */
+  /** Whether the wait accepts the topic's next record, whatever its content. */
   readonly wantsNext?: boolean
 }
 
@@ -76,7 +76,13 @@ function mergeEqualFacts(stops: readonly Stop[]): Stop[] {
   })
 }
 
-function nothingWritten({ journal }: Survey, topic: string): Stop {
+function nothingWritten({ journal, writes, source }: Survey, topic: string): Stop {
+  const isSeeded = [...source.initialEnds].some(
+    ([place, end]) => end > 0 && place.replace(/-\d+$/, '') === topic,
+  )
+  // The message lists the records that the wait has skipped.
+  if (writes.has(topic) || (isSeeded && journal.since === -Infinity))
+    return { fact: `nothing else was written to ${topic} ${sinceText(journal)}.`, rank: 'usual' }
   const where = journal.writes.length === 0 ? 'any topic' : topic
   return { fact: `nothing was written to ${where} ${sinceText(journal)}.`, rank: 'usual' }
 }

@@ -81,7 +81,7 @@ function placesIn(
   // Something unusual explains the usual stops, unless it may concern another record.
   const isExplained = (followsOneRecord(survey) ? places : troubles).some(isUnusual)
   const shown = isExplained ? places.filter(isUnusual) : places
-  // For the next record, the message already says that earlier waits have returned the others.
+  // For the next record, the message already says why the wait has skipped the others.
   if (mismatch === undefined || goal.wantsNext === true) return shown
 
   const isMismatchExplained = goal.nearMiss === undefined ? isExplained : explainsNearMiss(troubles)

@@ -46,6 +46,11 @@ export class KafkaRecord {
     this.#decode = decode
   }
 
+  /** For internal use. Returns -1 unless the producer was idempotent. */
+  static producerIdOf(record: KafkaRecord): number {
+    return record.#record.producerId
+  }
+
   /** For internal use. Returns undefined if the key or value is null or has no schema ID. */
   static decodingOf(record: KafkaRecord, part: RecordPart): Decoding | undefined {
     return record.#decode(part)

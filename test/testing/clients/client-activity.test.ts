@@ -9,7 +9,8 @@ const RECORDS = { responses: [{ partitions: [{ records: Buffer.alloc(1) }] }] }
 const LOST = { loseResponse: true }
 
 function harness(library = 'java') {
-  const tracker = new ConsumerTracker({ monotonic: () => 0 } as never)
+  const time = { now: 0 }
+  const tracker = new ConsumerTracker({ monotonic: () => time.now } as never)
   const clients = new LiveClients(tracker)
   const activity = new ClientActivity({ tracker, libraryOf: () => library } as never, clients)
   const connect = () => {
@@ -23,7 +24,7 @@ function harness(library = 'java') {
     Object.assign(peer, { isOpen: false, closedAt: 0 })
     for (const one of tracker.listeners) one.disconnected?.(peer)
   }
-  return { activity, connect, exchange, close }
+  return { activity, connect, exchange, close, time }
 }
 
 test.each([
@@ -96,4 +97,18 @@ test.each(['Produce', 'AddPartitionsToTxn'])('waits while a %s request is in pro
   const { activity, connect } = harness()
   activity.observe({ apiName: name, request: {} } as never, connect(), null)
   expect(activity.busy()).toEqual(['client shop'])
+})
+
+test('a group without lag works until it falls silent, whatever other clients do', () => {
+  const { activity, connect, exchange, time } = harness('librdkafka')
+  const [billing, other] = [connect(), connect()]
+  Object.assign(billing, { members: [{ group: 'billing' }] })
+  exchange(billing, 'Fetch', RECORDS)
+  const isWorkingAt = (now: number) => {
+    time.now = now
+    exchange(other, 'Produce', {})
+    return activity.isWorkingIn('billing')
+  }
+  expect(activity.isWorkingIn('audit')).toBe(false)
+  expect([100, 300, 500].map(isWorkingAt)).toEqual([true, true, false])
 })

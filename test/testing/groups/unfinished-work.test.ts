@@ -1,5 +1,5 @@
 // waitForNoLag() without a group, when no running group accounts for the test's records.
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, describe, expect, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { connectClient, consume } from '../../../src/client/index.ts'
@@ -164,4 +164,18 @@ test('a wait for members continues between the rounds of a cooperative rebalance
     allGroups: async () => [],
   }
   expect(await untilReading(group, { timeoutMs: 0 }, 2)).toContain('fetching from orders-1.')
+})
+
+test('a wait for a named group also waits while its application is active', async () => {
+  const { kafka, consume } = await application()
+  const { activity } = fixtureOf(kafka).cluster.running().instruments.traffic
+  await consume('billing')
+  await consume('audit')
+  await kafka.produce('orders', 'a')
+  await kafka.waitForNoLag('billing', PATIENT)
+  vi.spyOn(activity, 'isWorkingIn').mockImplementation((group) => group === 'billing')
+  await kafka.waitForNoLag('audit', PATIENT)
+  await expect(kafka.waitForNoLag('billing', { timeoutMs: 0 })).rejects.toThrow(
+    'The group billing has no lag, but its application is still active.',
+  )
 })
