@@ -291,9 +291,36 @@ def test_a_record_of_a_background_task_belongs_to_the_set_up(project: Project) -
             event_loop.call_soon(kafka_module.produce, "orders", "started")
 
         @pytest.mark.parametrize("repetition", range(2))
-        def test_finds(app, kafka, repetition): kafka.wait_for("orders", timeout=0)
+        def test_finds(app, kafka, repetition): kafka.wait_for("orders", count=1, timeout=0)
     """
     assert "2 passed" in run(project, tests)
+
+
+@pytest.mark.parametrize("fixture", ["kafka", "kafka_module"])
+def test_plain_wait_skips_what_the_fixture_wrote_before_the_test(
+    project: pytest.Pytester, fixture: str
+) -> None:
+    tests = f"""
+        import pytest
+        from samsa_kafka import WaitTimeout
+
+        @pytest.fixture(scope="module", autouse=True)
+        def set_up(kafka_module): kafka_module.produce("orders", "earlier")
+
+        @pytest.fixture
+        def with_order({fixture}):
+            {fixture}.produce("orders", "own", "left")
+            return {fixture}
+
+        @pytest.mark.parametrize("repetition", range(2))
+        def test_finds(with_order, repetition):
+            assert with_order.wait_for("orders").value == "own"
+
+        def test_finds_nothing({fixture}):
+            with pytest.raises(WaitTimeout, match="No new record"):
+                {fixture}.wait_for("orders", timeout=0)
+    """
+    assert "3 passed" in run(project, tests)
 
 
 def test_consumer_continues_after_saved_records_although_it_has_reconnected() -> None:

@@ -4,6 +4,7 @@ import type { Cluster, Part, Target } from './part.ts'
 import { clientsPart } from './parts/clients.ts'
 import { groupsPart } from './parts/groups.ts'
 import { OffsetsPart } from './parts/offsets.ts'
+import { ProducedPart } from './parts/produced.ts'
 import { reportsPart } from './parts/reports.ts'
 import { schemasPart } from './parts/schemas.ts'
 import { settingsPart } from './parts/settings.ts'
@@ -13,6 +14,7 @@ import { type SavedState, withTopics } from './saved-state.ts'
 import type { TestHistory } from './test-history.ts'
 
 export class Parts {
+  readonly produced: ProducedPart
   readonly #cluster: Cluster
   readonly #topics: TopicsPart
   readonly #list: readonly (readonly [string, Part])[]
@@ -20,6 +22,7 @@ export class Parts {
   constructor(cluster: Cluster, topics: TopicsPart, history: TestHistory, waits: Waits) {
     this.#cluster = cluster
     this.#topics = topics
+    this.produced = new ProducedPart(waits.produced)
     // Each phase calls the parts in this order. A part's name is its key in a `SavedState`.
     this.#list = Object.entries<Part>({
       settings: settingsPart(cluster),
@@ -30,6 +33,7 @@ export class Parts {
       records: { restore: (target) => topics.restoreRecords(target) },
       offsets: new OffsetsPart(cluster),
       waits: waitsPart(waits),
+      produced: this.produced,
       reports: reportsPart(cluster),
       history,
       // Its `freeze` forgets what the others still need to know about the clients.

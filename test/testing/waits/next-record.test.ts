@@ -32,7 +32,8 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     await kafka.produce('invoices', 'a')
     expect(await next()).toBe('a')
     const { message } = await kafka.waitFor('invoices', { timeoutMs: 0 }).catch((error) => error)
-    expect(message).not.toContain('satisfy the wait')
+    expect(message).not.toMatch(/satisfy the wait|Nothing was written/)
+    expect(message).toContain('Nothing else was written to invoices since the last reset.')
     expect(message).toContain(
       'Earlier waits have returned every record in topic invoices, and no other arrived within 0 ms.',
     )
@@ -60,9 +61,10 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
   })
 
   test('starts again with a reset and a recreated topic, but not with a test or an outage', async () => {
-    await kafka.produce('invoices', 'a', 'b', 'z')
+    await kafka.produce('invoices', 'a')
     await next()
     fixtureOf(local).startTest('vitest')
+    await kafka.produce('invoices', 'b', 'z')
     expect(await next()).toBe('b')
     await kafka.restartBroker(1)
     expect(await next()).toBe('z')
@@ -103,8 +105,8 @@ describe('after a set-up', () => {
   const valueOf = async (wait) => (await wait).value
 
   test('each test skips the records that waits of the set-up have returned, and no others', async () => {
-    const { kafka, run } = await suite({ topics: { invoices: 1 } })
-    await kafka.produce('invoices', 'a', 'b', 'c', 'd')
+    const { kafka, run, send } = await suite({ topics: { invoices: 1 } })
+    for (const value of ['a', 'b', 'c', 'd']) await send('invoices', value)
     await kafka.waitFor('invoices')
     await kafka.waitFor('invoices', ({ value }) => value === 'c')
     for (const own of ['x', 'y']) {

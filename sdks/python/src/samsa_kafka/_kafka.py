@@ -241,8 +241,8 @@ class Kafka:
         call waits for that many matching records and returns the last of them. `decoded` and
         `decoded_key` are like `json`, for the results of the Record methods with those names.
 
-        Without any of these, it returns the first record that no wait of the test or its set-up
-        has returned.
+        Without any of these, it returns the next record. That skips a seed's records, those that
+        `produce` wrote before the test, and those that a wait has returned.
 
         If `matches` requires a second argument, it gets the records so far, including this one.
         `value=None` selects a tombstone, and `key=None` a record without a key.
