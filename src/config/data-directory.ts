@@ -30,6 +30,8 @@ export async function claimDataDirectory(
   try {
     createDataDirectory(fs, directory)
     probeWrite(fs, directory)
+    // A first start on a full disk leaves the file empty.
+    if (fs.stat(join(directory, GIT_IGNORE))?.size === 0) ignoreInGit(fs, directory)
     // `rm -rf DIR/*` leaves the hidden clean-shutdown marker behind, which would wrongly tell the
     // controller that no data was lost.
     if (fs.stat(join(directory, META_PROPERTIES)) === undefined) removeCleanShutdown(fs, directory)
@@ -46,9 +48,14 @@ export async function claimDataDirectory(
 export function createDataDirectory(fs: FileSystem, directory: string): boolean {
   const isNew = fs.stat(directory) === undefined
   createDirectory(fs, directory)
-  // Keep a data directory that is inside a Git checkout from being committed.
-  if (isNew) writeFile(fs, join(directory, GIT_IGNORE), Buffer.from('*\n'))
+  if (isNew) ignoreInGit(fs, directory)
   return isNew
+}
+
+/** Keeps a directory in a Git checkout from being committed, unless it has rules of its own. */
+export function ignoreInGit(fs: FileSystem, directory: string): void {
+  const path = join(directory, GIT_IGNORE)
+  if (!fs.stat(path)?.size) writeFile(fs, path, Buffer.from('*\n'))
 }
 
 /**

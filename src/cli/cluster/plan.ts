@@ -7,11 +7,11 @@ import path from 'node:path'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
-import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { readFile, replaceFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
+import { createDataDirectory } from '../../config/data-directory.ts'
 import { directoryEntry } from '../../config/directory-list.ts'
 import { isWildcard } from '../../config/listeners.ts'
 import { effectiveValue, staticLayers } from '../../config/layers.ts'
@@ -326,11 +326,7 @@ export function writePlan(
   plan: ClusterPlan,
   { rewritesAll = false, ids = nodeIds(plan) } = {},
 ): void {
-  if (fs.stat(directory) === undefined) {
-    createDirectory(fs, directory)
-    // Keep the data out of Git if the directory is inside a repository.
-    writeFile(fs, join(directory, '.gitignore'), Buffer.from('*\n'))
-  }
+  createDataDirectory(fs, directory)
   replaceFile(fs, join(directory, CLUSTER_FILE), `${JSON.stringify(plan, null, 2)}\n`)
   for (const id of ids) {
     if (rewritesAll || hasOtherSettings(fs, directory, plan, id)) {

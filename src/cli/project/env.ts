@@ -32,7 +32,7 @@ export const envDeclaration = {
   },
   examples: [
     'samsa env -- npm run dev',
-    'samsa env --format dotenv > .env.local',
+    'samsa env --format dotenv > .env.kafka',
     'eval "$(samsa env)"',
   ],
   aliases: {

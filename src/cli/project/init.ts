@@ -9,12 +9,14 @@ import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { declaredFolder, exists, PROJECT_FILE } from '../../project/folder.ts'
+import { ignoreDataFolders } from './ignore-file.ts'
 
 export const initDeclaration = {
   name: 'init',
   summary:
     "Write samsa.yaml, which declares the project's broker, into the current folder. Use the " +
-    "project's seed, or else write one with an example. No file is overwritten",
+    "project's seed, or else write one with an example. Add Samsa's data folders to .gitignore. " +
+    'No file is overwritten',
   operands: [],
   options: {},
   examples: ['samsa init'],
@@ -52,6 +54,7 @@ export async function init(context: CommandContext, words: readonly string[]): P
   const outer = declaredFolder(context)
   const [found, ...others] = await seedsIn(context)
   const seed = found ?? newSeedFolder(context)
+  const ignored = ignoreDataFolders(context)
   const lines = []
   if (found === undefined) {
     create(context, join(seed, MANIFEST), EXAMPLE_SEED, seed)
@@ -61,6 +64,7 @@ export async function init(context: CommandContext, words: readonly string[]): P
   lines.push(
     `Wrote ${PROJECT_FILE}${found === undefined ? '' : `, which uses the seed in ${seed}`}.`,
   )
+  if (ignored !== undefined) lines.push(ignored)
   if (others.length > 0) lines.push(`There are also seeds in ${others.join(', ')}.`)
   if (outer !== undefined)
     lines.push(`This folder no longer belongs to the project of ${join(outer, PROJECT_FILE)}.`)

@@ -3,6 +3,7 @@
 // the data directory.
 import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
+import { ignoreInGit } from '../../config/data-directory.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { propertyValue } from '../../../base/properties.ts'
 import { kindOf } from '../../../base/failure-kind.ts'
@@ -204,6 +205,7 @@ async function ensureSecretFiles(
   const kept = (name: string): string => readFile(fs, at(name))?.toString('utf8').trim() ?? ''
   try {
     createDirectory(fs, directory)
+    ignoreInGit(fs, directory)
     let password = kept('password')
     if (password === '') {
       password = Buffer.from(random.bytes(PASSWORD_BYTES)).toString('base64url')

@@ -16,8 +16,10 @@ import { settingsOf } from '../../../src/cli/start/launch.ts'
 import { planStart } from '../../../src/cli/start/plan.ts'
 import { brokerKeyNames } from '../../../src/config/keys/index.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { fakeContext } from '../fake-context.ts'
+import { repository } from './harness.ts'
 import { projectSchema } from './schema.ts'
 
 function project(text: string, environment = {}) {
@@ -325,6 +327,25 @@ describe('samsa init', () => {
     [{ 'app/samsa.yaml': '', 'app/seed/seed.yaml': 'topics: {a: 1}' }, './seed'],
   ])('with the files %j uses the seed %s', async (files, seed) => {
     expect(await init(files)).toMatchObject({ code: 0, seed })
+  })
+
+  const IGNORED = 'samsa-data/\nsamsa-data-secure/\nsamsa-cluster/\n'
+
+  test.each([
+    [{}, IGNORED],
+    [{ '.gitignore': 'dist/' }, `dist/\n${IGNORED}`],
+    [{ '.gitignore': 'samsa-data\r\n' }, 'samsa-data\r\nsamsa-data-secure/\r\nsamsa-cluster/\r\n'],
+    [{ '.gitignore': IGNORED }, IGNORED],
+  ])('with the files %j ignores the data folders', async (files, text) => {
+    const { context } = await init(files)
+    expect(readFile(context.fs, '.gitignore')?.toString()).toBe(text)
+  })
+
+  test("in a subfolder, adds to the repository's .gitignore instead of hiding it", async () => {
+    const { root, ok } = await repository({ '.gitignore': '.env\n', 'app/main.py': '' })
+    expect(await ok('init', { folder: 'app' })).toContain('data folders to ../.gitignore.')
+    expect(fs.readFileSync(path.join(root, '.gitignore'), 'utf8')).toBe(`.env\n${IGNORED}`)
+    expect(fs.existsSync(path.join(root, 'app/.gitignore'))).toBe(false)
   })
 
   test('overwrites nothing', async () => {

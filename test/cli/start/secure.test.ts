@@ -175,3 +175,10 @@ test('names the key that enables more mechanisms, until it is set', async () => 
   const applied = await started(['--set', setting, '--set', `listener.name.secure.${setting}`])
   expect(applied.printed).not.toContain('only PLAIN')
 })
+
+test.each([[[]], [['password']]])('Git ignores the folder, which has %j', async (names) => {
+  const context = machineContext()
+  for (const name of names) context.addFile(`/home/samsa-data-secure/${name}`, 'chosen')
+  const { file } = await started([], context)
+  expect(file('/home/samsa-data-secure/.gitignore')).toBe('*\n')
+})
