@@ -15,6 +15,7 @@ import {
 import type { OffsetAndMetadata } from '../../client/admin/group-offsets.ts'
 import type { TopicSize } from '../../client/admin/topic-batches.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
+import { printedCommand } from '../../client/printed-command.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import { Coordinator } from '../../client/connection/coordinator.ts'
@@ -23,7 +24,7 @@ import { placeCopies, placeCopiesIn } from './copied-partitions.ts'
 import { forEachTopic } from './each-topic.ts'
 import { Markers } from './markers.ts'
 import { fillTopic, migrateTopic, type TopicOutcome } from './migration.ts'
-import { fitsPartitions, maxSizeOf, splitByPartition } from './partitioning.ts'
+import { maxSizeOf, outlineOf } from './partitioning.ts'
 import { registerSchemas } from './registration.ts'
 import { differencesWarning, type SeedChange, type SeedResult } from './report.ts'
 import { withRetries } from './retry.ts'
@@ -34,7 +35,7 @@ import {
   type SeedSchema,
   type SeedTopic,
 } from './seed.ts'
-import { endOffsetsOf } from './topic-writer.ts'
+import { endOffsetsOf, type Origin } from './topic-writer.ts'
 import { type CreateOptions, createMissingTopics } from './topics.ts'
 
 export interface ApplyOptions extends CreateOptions {
@@ -71,7 +72,13 @@ const PROGRESS_INTERVAL_MS = 2000
  */
 const SEEDED_METADATA = 'Af//////////'
 const NO_MEMBER = { memberId: '', generationId: -1 }
-const UNCHANGED: TopicOutcome = { changes: [], differences: [], writtenRecords: 0, isKept: false }
+const UNCHANGED: TopicOutcome = {
+  changes: [],
+  differences: [],
+  writtenRecords: 0,
+  isKept: false,
+  origin: 'unknown',
+}
 
 /** Rejects with StartFailure or a Kafka client error. */
 export async function applySeed(
@@ -79,7 +86,6 @@ export async function applySeed(
   seed: Seed,
   options: ApplyOptions,
 ): Promise<SeedResult> {
-  const { log, resetCommand } = options
   // Schemas come first, because the registry may reject one that has changed.
   const schemas = await registerSchemas(options.registry!, seed, options)
   if (seed.schemas.length > 0) setSchemaIds(seed, schemas.ids)
@@ -97,22 +103,48 @@ export async function applySeed(
   pushAll(changes, await createMissingUsers(client, seed.users, options))
   // ACLs come last, because they may deny the steps above to this client.
   pushAll(changes, await createSeedAcls(client, seed.acls, options))
-  const ofTopics = outcomes.flatMap(({ differences: clauses }, i) =>
-    clauses.length === 0
-      ? []
-      : `Topic ${seed.topics[i]!.name} differs from the seed: ${clauses.join('; ')}.`,
+  const differences = warnOfDifferences(
+    client,
+    seed,
+    { outcomes, ofSchemas: schemas.differences },
+    options,
   )
-  const differences = [...ofTopics, ...schemas.differences]
-  if (differences.length > 0) {
-    const remedies = [
-      ...(schemas.differences.length > 0 ? ['Delete the later versions from the registry.'] : []),
-      ...(ofTopics.length > 0 ? [reloadAdvice(client.target, seed, options.registryUrl)] : []),
-    ]
-    const reset = `To delete all data and load the seed again, run: ${resetCommand}`
-    log.warn(differencesWarning(differences, resetCommand ? reset : remedies.join(' ')))
-  }
   const writtenRecords = outcomes.reduce((sum, outcome) => sum + outcome.writtenRecords, 0)
   return { createdTopics: created.size, writtenRecords, keptTopics, changes, differences }
+}
+
+/** Returns the differences. The warning advises a deletion only if nothing else removes them. */
+function warnOfDifferences(
+  { target }: Client,
+  seed: Seed,
+  { outcomes, ofSchemas }: { outcomes: readonly TopicOutcome[]; ofSchemas: readonly string[] },
+  { log, resetCommand, registryUrl }: ApplyOptions,
+): string[] {
+  const topics = outcomes
+    .map((outcome, i) => ({ alterations: [], ...outcome, name: seed.topics[i]!.name }))
+    .filter(({ differences }) => differences.length > 0)
+  const differences = [
+    ...topics.map(
+      ({ name, differences: clauses }) =>
+        `Topic ${name} differs from the seed: ${clauses.join('; ')}.`,
+    ),
+    ...ofSchemas,
+  ]
+  if (differences.length === 0) return differences
+  const alterCommands = topics
+    .filter(({ alterations }) => alterations.length > 0)
+    .map(({ name, alterations }) =>
+      printedCommand(target, 'topics', 'alter', name, ...alterations.flat()),
+    )
+  const needsReload = topics.some((topic) => topic.differences.length > topic.alterations.length)
+  const deletions = [
+    ...(ofSchemas.length > 0 ? ['Delete the later versions from the registry.'] : []),
+    ...(needsReload ? [reloadAdvice(target, seed, registryUrl)] : []),
+  ]
+  const reset = `To delete all data and load the seed again, run: ${resetCommand}`
+  const deletion = deletions.length > 0 && resetCommand ? reset : deletions.join(' ')
+  log.warn(differencesWarning(differences, alterCommands, deletion))
+  return differences
 }
 
 async function applyTopics(
@@ -152,12 +184,14 @@ async function applyOffsets(
   const has = ({ name }: SeedTopic, kind: SeedChange['kind']): boolean =>
     byName.get(name)!.changes.some((change) => change.kind === kind)
   const isSeeded = (topic: SeedTopic): boolean =>
-    topic.data === undefined ? has(topic, 'topic') : !byName.get(topic.name)!.isKept
-  const how = { ...options, recordCounts: new Map<SeedTopic, number[]>() }
+    outlineOf(topic) === undefined ? has(topic, 'topic') : !byName.get(topic.name)!.isKept
+  const how = { ...options, recordCounts: new Map<SeedTopic, readonly number[]>() }
   const changes: SeedChange[] = []
-  for (const offsets of seed.offsets) {
-    const { group, topic } = offsets
-    const changelogs = changelogsOf(seed, offsets)
+  for (const declared of seed.offsets) {
+    const { group, topic } = declared
+    const offsets = offsetsFor(declared, byName.get(topic.name)!.origin)
+    if (offsets === undefined) continue
+    const changelogs = changelogsOf(seed, declared)
     // A changelog that was already there may be ahead of the seed's offsets.
     const metadata = changelogs.length > 0 && changelogs.every(isSeeded) ? SEEDED_METADATA : ''
     // A dry run has not created the partitions.
@@ -167,6 +201,14 @@ async function applyOffsets(
     changes.push({ kind: 'offsets', message })
   }
   return changes
+}
+
+/** The offsets count the seed's records, so in a topic with other records they would skip those. */
+function offsetsFor(offsets: SeedOffsets, origin: Origin): SeedOffsets | undefined {
+  const { position, topic } = offsets
+  const countsRecords = position !== 'earliest' && outlineOf(topic) !== undefined
+  if (!countsRecords || origin === 'this seed') return offsets
+  return origin === 'a client' ? { ...offsets, position: 'earliest' } : undefined
 }
 
 function sizeOf({ name, partitions, data }: SeedTopic): TopicSize {
@@ -199,7 +241,11 @@ async function commitMissing(
   requests: TopicRequests,
   { group, topic, position }: SeedOffsets,
   metadata: string,
-  { log, isDryRun, recordCounts }: ApplyOptions & { recordCounts: Map<SeedTopic, number[]> },
+  {
+    log,
+    isDryRun,
+    recordCounts,
+  }: ApplyOptions & { recordCounts: Map<SeedTopic, readonly number[]> },
 ): Promise<boolean> {
   const { client } = requests
   const { name } = topic
@@ -231,9 +277,8 @@ async function commitMissing(
 }
 
 /** Returns the number of seed records in each partition. */
-function countRecords({ data, partitions, partitioner }: SeedTopic, existing: number): number[] {
-  const records = data?.records ?? []
+function countRecords(topic: SeedTopic, existing: number): readonly number[] {
+  const outline = outlineOf(topic)
   // An existing topic can have another partition count than the seed declares.
-  const count = fitsPartitions(records, existing) ? existing : partitions
-  return splitByPartition(records, count, partitioner).map((part) => part.length)
+  return outline?.countsIn(existing) ?? outline?.countsIn(topic.partitions) ?? []
 }

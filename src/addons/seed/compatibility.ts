@@ -10,11 +10,12 @@ export function incompatibilityOf(
   { incompatibilities }: Formats,
   schema: Schema,
   earlier: readonly Schema[],
-  level: string,
+  { level, isLenient = false }: { readonly level: string; readonly isLenient?: boolean },
 ): string | undefined {
+  const sides = { reader: "the reader's schema", writer: "the writer's schema", isLenient }
   const problems = (level.endsWith('_TRANSITIVE') ? earlier : earlier.slice(-1)).flatMap((old) => [
-    ...(/^(BACKWARD|FULL)/.test(level) ? incompatibilities(schema, old) : []),
-    ...(/^(FORWARD|FULL)/.test(level) ? incompatibilities(old, schema) : []),
+    ...(/^(BACKWARD|FULL)/.test(level) ? incompatibilities(schema, old, sides) : []),
+    ...(/^(FORWARD|FULL)/.test(level) ? incompatibilities(old, schema, sides) : []),
   ])
   return problems[0]?.message
 }

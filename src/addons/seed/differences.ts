@@ -1,13 +1,21 @@
 // Compares a topic that already exists with its declaration in a seed folder.
 import type { TopicRequests } from '../../client/admin/topic-requests.ts'
+import { outlineOf } from './partitioning.ts'
 import { hasLostRecords } from './retention.ts'
 import type { SeedTopic } from './seed.ts'
-import { originOfRecords } from './topic-writer.ts'
+import type { Origin } from './topic-writer.ts'
 
 export interface Setting {
   readonly key: string
   readonly actual: string
   readonly wanted: string
+}
+
+/** The stored fingerprint covers all inputs together, so it does not tell which one has changed. */
+const CHANGED_INPUTS = {
+  none: 'its record files or their options have changed',
+  some: 'its record files, their options or the schema of its generated records have changed',
+  all: 'its records were generated from another schema, or with other options',
 }
 
 /** Returns the settings of the seed that the topic lacks. */
@@ -27,14 +35,15 @@ export async function differingSettings(
 export async function recordDifferences(
   requests: TopicRequests,
   topic: SeedTopic,
+  origin: Origin,
 ): Promise<string[]> {
-  const origin = await originOfRecords(requests, topic)
-  if (topic.data === undefined)
+  const outline = outlineOf(topic)
+  if (outline === undefined)
     return origin === 'another seed' ? ['it has the records of an earlier seed'] : []
   if (origin === 'a client') return ["it had other records, so the seed's were not written"]
   const hasLost = await hasLostRecords(requests, topic)
   return [
-    ...(origin === 'another seed' ? ['its record files or their options have changed'] : []),
+    ...(origin === 'another seed' ? [CHANGED_INPUTS[outline.generated]] : []),
     ...(hasLost ? ['retention or a client has deleted its oldest records'] : []),
   ]
 }

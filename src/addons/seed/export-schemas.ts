@@ -200,7 +200,7 @@ export class SchemaExport {
     const { level } = await this.#registry.effectiveCompatibility(subject)
     const schemas = versions.map(({ schema }) => schema)
     const isValid = schemas.every(
-      (schema, i) => !incompatibilityOf(this.#formats, schema, schemas.slice(0, i), level),
+      (schema, i) => !incompatibilityOf(this.#formats, schema, schemas.slice(0, i), { level }),
     )
     if (isValid) return level
     this.warn(

@@ -7,7 +7,15 @@ import { increasePartitions } from '../../client/admin/topics.ts'
 import { differingSettings, recordDifferences, type Setting } from './differences.ts'
 import type { SeedChange } from './report.ts'
 import type { SeedTopic } from './seed.ts'
-import { endOffsetsOf, type WriteOptions, type WriteOutcome, writeTopic } from './topic-writer.ts'
+import {
+  endOffsetsOf,
+  type Origin,
+  originOfRecords,
+  SIZE_KEY,
+  type WriteOptions,
+  type WriteOutcome,
+  writeTopic,
+} from './topic-writer.ts'
 import { DEFERRED_KEYS } from './topics.ts'
 
 export interface TopicOutcome {
@@ -17,7 +25,13 @@ export interface TopicOutcome {
   readonly writtenRecords: number
   /** Whether the seed has records for the topic, and they were skipped. */
   readonly isKept: boolean
+  /** Who wrote the topic's first records. It is 'this seed' if the topic has no others. */
+  readonly origin: Origin
+  /** The options of `samsa topics alter`, with one item for each difference that they remove. */
+  readonly alterations?: readonly (readonly string[])[]
 }
+
+const KEPT: WriteOutcome = { count: 0, isKept: true }
 
 /** Writes the records of a topic that was just created. */
 export async function fillTopic(
@@ -39,18 +53,34 @@ export async function migrateTopic(
 ): Promise<TopicOutcome> {
   const { ends } = await endOffsetsOf(requests, topic.name)
   if (ends.every((end) => end === 0)) return migrateUnused(requests, topic, ends.length, options)
-  const written = topic.data && (await writeTopic(requests, topic, topic.data, options))
+  const written = topic.data
+    ? await writeTopic(requests, topic, topic.data, options)
+    : topic.outline && KEPT
   const isSkipped = written === undefined || (written.isKept && written.problem === undefined)
   // An interrupted seeding gets its deferred settings when it is resumed.
   const settings = (await differingSettings(requests, topic)).filter(
     ({ key }) => isSkipped || !DEFERRED_KEYS.has(key),
   )
+  const origin = isSkipped ? await originOfRecords(requests, topic) : undefined
   const differences = [
     ...(ends.length === topic.partitions ? [] : [partitionsDifference(topic, ends.length)]),
     ...settings.map(settingDifference),
-    ...(isSkipped ? await recordDifferences(requests, topic) : []),
+    ...(origin ? await recordDifferences(requests, topic, origin) : []),
   ]
-  return outcomeOf(topic, written, [], differences)
+  const alterations = alterationsOf(topic, ends.length, settings)
+  return { ...outcomeOf(topic, written, [], differences), ...(origin && { origin }), alterations }
+}
+
+/** The seed's records depend on the partition count and the size limit, so those need a reload. */
+function alterationsOf(topic: SeedTopic, partitions: number, settings: readonly Setting[]) {
+  const hasRecords = (topic.data ?? topic.outline) !== undefined
+  const canGrow = partitions < topic.partitions && !hasRecords
+  return [
+    ...(canGrow ? [['--partitions', String(topic.partitions)]] : []),
+    ...settings
+      .filter(({ key }) => key !== SIZE_KEY || !hasRecords)
+      .map(({ key, wanted }) => ['--config', `${key}=${wanted}`]),
+  ]
 }
 
 async function migrateUnused(
@@ -134,6 +164,7 @@ function outcomeOf(
     differences: problem === undefined ? differences : [...differences, problem],
     writtenRecords: count,
     isKept,
+    origin: isKept || problem !== undefined ? 'unknown' : 'this seed',
   }
 }
 

@@ -2,7 +2,7 @@
 // interrupted run and the run that resumes it agree on every batch.
 import { RECORD_BATCH_OVERHEAD } from '../../../protocol/records/index.ts'
 import { type Partitioner, partitionOfKey } from '../../client/partitioner.ts'
-import type { SeedRecord } from './seed.ts'
+import type { RecordOutline, SeedRecord, SeedTopic } from './seed.ts'
 
 const MAX_BATCH_BYTES = 512 * 1024
 /** Upper bounds for the length fields and deltas of a record, and for those of a header. */
@@ -29,6 +29,22 @@ export function splitByPartition(
 /** Whether a topic with `count` partitions has every partition that the records name. */
 export function fitsPartitions(records: readonly SeedRecord[], count: number): boolean {
   return records.every(({ partition }) => (partition ?? 0) < count)
+}
+
+/** Returns undefined if the seed has no records for the topic. */
+export function outlineOf({ data, outline, partitioner }: SeedTopic): RecordOutline | undefined {
+  if (data === undefined) return outline
+  const { records, hash, maxBatchBytes, generation } = data
+  const generated = generation?.count === records.length ? 'all' : 'some'
+  return {
+    hash,
+    maxBatchBytes,
+    generated: generation === undefined ? 'none' : generated,
+    countsIn: (partitions) =>
+      fitsPartitions(records, partitions)
+        ? splitByPartition(records, partitions, partitioner).map((part) => part.length)
+        : undefined,
+  }
 }
 
 /** Returns the index of the first record of each batch, followed by the number of records. */

@@ -322,6 +322,7 @@ function generationOf(
   const { length: prefixLength } = idPrefix(0)
   const generation = {
     timeMs: nowMs,
+    count: runs.reduce((sum, { count }) => sum + count, 0),
     moveTo(timeMs: number): void {
       if (timeMs === generation.timeMs) return
       generation.timeMs = timeMs

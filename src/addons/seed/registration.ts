@@ -21,6 +21,17 @@ interface StoredVersion extends Registered {
   readonly references?: readonly { name: string; subject: string; version: number }[]
 }
 
+interface SubjectConfig {
+  readonly compatibilityLevel?: string
+  readonly compatibilityPolicy?: string
+}
+
+/** The seed's schemas that the registry has, and the levels that the seed will set. */
+interface Known {
+  readonly registered: ReadonlyMap<SeedSchema, Registered>
+  readonly levels: Seed['compatibility']
+}
+
 export interface Registration extends SeedReport {
   /** In a dry run, a new schema has the ID 0. */
   readonly ids: ReadonlyMap<SeedSchema, number>
@@ -49,13 +60,18 @@ export async function registerSchemas(
     if (found !== undefined) registered.set(schema, found)
   }
   const missing = schemas.filter((schema) => !registered.has(schema))
-  const versions = await checkCompatibility(registry, missing, compatibility, resetCommand)
+  const versions = await checkCompatibility(
+    registry,
+    missing,
+    { registered, levels: compatibility },
+    resetCommand,
+  )
   const changes: SeedChange[] = []
   for (const [subject, level] of compatibility) {
     const path = ['config', subject]
     const current = await call<{ compatibilityLevel: string }>(registry, 'GET', path)
     if (current?.compatibilityLevel === level) continue
-    if (!isDryRun) await call(registry, 'PUT', path, { compatibility: level })
+    if (!isDryRun) await call(registry, 'PUT', path, { body: { compatibility: level } })
     changes.push({ kind: 'schema', message: `Set the compatibility of ${subject} to ${level}` })
   }
   for (const schema of missing) {
@@ -76,7 +92,9 @@ async function register(
   schema: SeedSchema,
   registered: ReadonlyMap<SeedSchema, Registered>,
 ): Promise<Registered> {
-  await call(registry, 'POST', ['subjects', schema.subject, 'versions'], bodyOf(schema, registered))
+  await call(registry, 'POST', ['subjects', schema.subject, 'versions'], {
+    body: bodyOf(schema, registered),
+  })
   const found = await lookUp(registry, schema, registered)
   if (found !== undefined) return found
   throw new StartFailure(
@@ -89,7 +107,7 @@ function lookUp(
   schema: SeedSchema,
   registered: ReadonlyMap<SeedSchema, Registered>,
 ): Promise<Registered | undefined> {
-  return call(registry, 'POST', ['subjects', schema.subject], bodyOf(schema, registered))
+  return call(registry, 'POST', ['subjects', schema.subject], { body: bodyOf(schema, registered) })
 }
 
 function bodyOf(schema: SeedSchema, registered: ReadonlyMap<SeedSchema, Registered>): object {
@@ -99,14 +117,11 @@ function bodyOf(schema: SeedSchema, registered: ReadonlyMap<SeedSchema, Register
   return { schemaType: schema.type, schema: schema.text, references }
 }
 
-/**
- * Returns the version that each new schema will get. The registry cannot do this check, because the
- * seed may also change the level, or add the schemas that a new one refers to.
- */
+/** Returns the version that each new schema will get. */
 async function checkCompatibility(
   registry: RestHandler,
   missing: readonly SeedSchema[],
-  levels: Seed['compatibility'],
+  { registered, levels }: Known,
   resetCommand: string | undefined,
 ): Promise<Map<SeedSchema, number>> {
   const versions = new Map<SeedSchema, number>()
@@ -115,18 +130,51 @@ async function checkCompatibility(
     for (const [i, schema] of added.entries()) versions.set(schema, (stored.at(-1) ?? 0) + i + 1)
     // The versions of the seed were compared with each other when it was loaded.
     if (stored.length === 0) continue
-    const formats = await import('../registry/bundled-formats.ts')
-    const level = levels.get(subject) ?? (await levelOf(registry, subject))
-    const earlier: Schema[] = []
-    for (const version of level.endsWith('_TRANSITIVE') ? stored : stored.slice(-1))
-      earlier.push(await storedSchema(registry, formats, subject, version))
-    for (const { parsed } of added) {
-      const problem = incompatibilityOf(formats, parsed, earlier, level)
-      if (problem !== undefined) throw incompatible(subject, level, problem, resetCommand)
-      earlier.push(parsed)
-    }
+    const config = await configOf(registry, subject)
+    const level = levels.get(subject) ?? config.level
+    // The registry cannot judge by a level, a reference or an earlier version that it lacks.
+    const canJudge =
+      level === config.level &&
+      added.length === 1 &&
+      added[0]!.references.every(({ schema }) => registered.has(schema))
+    const verdict = canJudge ? await verdictOf(registry, added[0]!, registered) : undefined
+    const { problem } = verdict ?? (await predict(registry, added, stored, { ...config, level }))
+    if (problem !== undefined) throw incompatible(subject, level, problem, resetCommand)
   }
   return versions
+}
+
+/** Resolves with undefined if the registry lacks this request, or denies it. */
+async function verdictOf(
+  registry: RestHandler,
+  schema: SeedSchema,
+  registered: Known['registered'],
+): Promise<{ readonly problem: string | undefined } | undefined> {
+  const path = ['compatibility', 'subjects', schema.subject, 'versions']
+  const request = { body: bodyOf(schema, registered), query: '?verbose=true' }
+  type Verdict = { readonly is_compatible: boolean; readonly messages?: readonly string[] }
+  const verdict = await call<Verdict>(registry, 'POST', path, request).catch(() => undefined)
+  if (verdict === undefined) return undefined
+  return { problem: verdict.is_compatible ? undefined : (verdict.messages?.[0] ?? '') }
+}
+
+/** Compares the new versions of one subject with the stored ones, as the registry will. */
+async function predict(
+  registry: RestHandler,
+  added: readonly SeedSchema[],
+  stored: readonly number[],
+  rules: { readonly level: string; readonly isLenient: boolean },
+): Promise<{ readonly problem: string | undefined }> {
+  const formats = await import('../registry/bundled-formats.ts')
+  const earlier: Schema[] = []
+  for (const version of rules.level.endsWith('_TRANSITIVE') ? stored : stored.slice(-1))
+    earlier.push(await storedSchema(registry, formats, added[0]!.subject, version))
+  for (const { parsed } of added) {
+    const problem = incompatibilityOf(formats, parsed, earlier, rules)
+    if (problem !== undefined) return { problem }
+    earlier.push(parsed)
+  }
+  return { problem: undefined }
 }
 
 function incompatible(subject: string, level: string, problem: string, resetCommand?: string) {
@@ -140,10 +188,13 @@ function incompatible(subject: string, level: string, problem: string, resetComm
   return withKind({ name: 'incompatible-schema' }, new StartFailure(message))
 }
 
-async function levelOf(registry: RestHandler, subject: string): Promise<string> {
-  const read = (...path: string[]) => call<{ compatibilityLevel?: string }>(registry, 'GET', path)
-  const own = (await read('config', subject))?.compatibilityLevel
-  return own ?? (await read('config'))?.compatibilityLevel ?? DEFAULT_LEVEL
+/** Each setting comes from the narrowest scope that has it. */
+async function configOf(registry: RestHandler, subject: string) {
+  const query = '?defaultToGlobal=true'
+  const own = await call<SubjectConfig>(registry, 'GET', ['config', subject], { query })
+  const global = await call<SubjectConfig>(registry, 'GET', ['config'])
+  const { compatibilityLevel: level = DEFAULT_LEVEL, compatibilityPolicy } = { ...global, ...own }
+  return { level, isLenient: compatibilityPolicy?.toUpperCase() === 'LENIENT' }
 }
 
 async function storedSchema(
@@ -193,15 +244,15 @@ async function call<Response>(
   registry: RestHandler,
   method: string,
   path: readonly string[],
-  body?: object,
+  { body, query = '' }: { readonly body?: object; readonly query?: string } = {},
 ): Promise<Response | undefined> {
   let failure: { readonly status?: number; readonly message: string }
   try {
     const response = await registry({
       method,
       path,
-      target: `/${path.map(encodeURIComponent).join('/')}`,
-      query: new URLSearchParams(),
+      target: `/${path.map(encodeURIComponent).join('/')}${query}`,
+      query: new URLSearchParams(query),
       headers: { 'content-type': 'application/json' },
       body: Buffer.from(body === undefined ? '' : JSON.stringify(body)),
       user: { mayWrite: () => true },

@@ -34,10 +34,19 @@ export function changeLines({ changes, createdTopics, writtenRecords }: SeedResu
   return [total, ...lines(others)]
 }
 
-/** `remedy` is the sentence that names the command which removes the differences. */
-export function differencesWarning(differences: readonly string[], remedy: string): string {
+/** `deletion` is the advice for the differences that `alterCommands` leave. It may be empty. */
+export function differencesWarning(
+  differences: readonly string[],
+  alterCommands: readonly string[],
+  deletion: string,
+): string {
   const listed = differences.slice(0, MAX_LISTED_DIFFERENCES).map(printable)
   const omitted = differences.length - listed.length
   const more = omitted > 0 ? [`There ${omitted === 1 ? 'is' : 'are'} ${omitted} more.`] : []
-  return [...listed, ...more, remedy].join(differences.length === 1 ? ' ' : '\n  ')
+  const remedies = alterCommands
+    .slice(0, MAX_LISTED_DIFFERENCES)
+    .map((command) => `To change the topic and keep its records, run: ${printable(command)}`)
+    .concat(deletion === '' ? [] : deletion)
+  const parts = [...listed, ...more, ...remedies]
+  return parts.join(parts.length === 2 ? ' ' : '\n  ')
 }

@@ -6,7 +6,7 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import type { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { timestampRetentionMs } from '../../client/admin/retention.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
-import { fitsPartitions, splitByPartition } from './partitioning.ts'
+import { fitsPartitions, outlineOf, splitByPartition } from './partitioning.ts'
 import { withRetries } from './retry.ts'
 import type { SeedRecord, SeedTopic } from './seed.ts'
 
@@ -82,15 +82,12 @@ export function rejectExpiredRecords(
 }
 
 /** Whether a partition for which the seed has records no longer starts at offset 0. */
-export function hasLostRecords(
-  requests: TopicRequests,
-  { name, data, partitioner }: SeedTopic,
-): Promise<boolean> {
-  return withRetries(requests.client, name, async () => {
-    const starts = await requests.offsets(name, EARLIEST)
+export function hasLostRecords(requests: TopicRequests, topic: SeedTopic): Promise<boolean> {
+  return withRetries(requests.client, topic.name, async () => {
+    const starts = await requests.offsets(topic.name, EARLIEST)
     const truncated = [...starts.keys()].filter((partition) => starts[partition]! > 0)
-    if (truncated.length === 0 || !fitsPartitions(data!.records, starts.length)) return false
-    const parts = splitByPartition(data!.records, starts.length, partitioner)
-    return truncated.some((partition) => parts[partition]!.length > 0)
+    if (truncated.length === 0) return false
+    const counts = outlineOf(topic)!.countsIn(starts.length)
+    return counts !== undefined && truncated.some((partition) => counts[partition]! > 0)
   })
 }

@@ -146,7 +146,7 @@ export class SchemaCatalog {
     let schema = earlier.find((each) => each.parsed.canonical === parsed.canonical)
     if (schema === undefined) {
       const before = earlier.map((each) => each.parsed)
-      const problem = incompatibilityOf(formats, parsed, before, DEFAULT_LEVEL)
+      const problem = incompatibilityOf(formats, parsed, before, { level: DEFAULT_LEVEL })
       if (problem !== undefined) fail(`It is not compatible with the earlier files. ${problem}`)
       this.schemas.push((schema = { subject, type: 'AVRO', text, references: [], parsed }))
     }
@@ -218,7 +218,7 @@ export class SchemaCatalog {
     )
     const level = this.compatibility.get(subject) ?? DEFAULT_LEVEL
     const before = earlier.map((each) => each.parsed)
-    const problem = incompatibilityOf(formats, parsed, before, level)
+    const problem = incompatibilityOf(formats, parsed, before, { level })
     if (problem !== undefined) {
       fileField.fail(
         `${file.path} is not ${level} compatible with the earlier versions. ${problem} ` +

@@ -52,6 +52,15 @@ export interface SeedTopic {
   readonly replicationFactor?: number | undefined
   readonly config: ReadonlyMap<string, string>
   readonly data?: TopicData | undefined
+  /** Replaces `data` if the records were not read, because the topic has had records before. */
+  readonly outline?: RecordOutline | undefined
+}
+
+/** The facts about a topic's seed records that are needed unless they are written. */
+export interface RecordOutline extends Pick<TopicData, 'hash' | 'maxBatchBytes'> {
+  readonly generated: 'none' | 'some' | 'all'
+  /** Returns the number of records in each partition, or undefined if they need more partitions. */
+  countsIn(partitions: number): readonly number[] | undefined
 }
 
 export interface TopicData {
@@ -67,6 +76,8 @@ export interface TopicData {
 export interface Generation {
   /** The time from which the times inside the generated keys and values count. */
   readonly timeMs: number
+  /** The number of generated records. */
+  readonly count: number
   /** Replaces the generated records with those of another time, keeping their schema IDs. */
   moveTo(timeMs: number): void
 }

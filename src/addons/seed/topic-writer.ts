@@ -20,7 +20,7 @@ import type { OffsetRange } from '../../client/readers/range-reader.ts'
 import { finishAll } from '../../client/admin/topic-batches.ts'
 import type { TopicRequests } from '../../client/admin/topic-requests.ts'
 import type { Markers } from './markers.ts'
-import { batchBoundaries, fitsPartitions, splitByPartition } from './partitioning.ts'
+import { batchBoundaries, fitsPartitions, outlineOf, splitByPartition } from './partitioning.ts'
 import { disableDefaultRetention } from './retention.ts'
 import { withRetries } from './retry.ts'
 import type { SeedRecord, SeedTopic, TopicData } from './seed.ts'
@@ -49,6 +49,8 @@ export interface WriteOutcome {
   readonly problem?: string | undefined
 }
 
+export type Origin = 'this seed' | 'another seed' | 'a client' | 'unknown'
+
 interface Plan {
   readonly name: string
   readonly parts: readonly (readonly SeedRecord[])[]
@@ -61,7 +63,7 @@ interface Plan {
 const MIN_PRODUCER_ID = 2 ** 52
 
 const INTERRUPTED = 'it may be missing seed records, because seeding was interrupted and'
-const SIZE_KEY = 'max.message.bytes'
+export const SIZE_KEY = 'max.message.bytes'
 
 /** Writes the seed's records to a topic, or resumes an interrupted write. */
 export async function writeTopic(
@@ -81,7 +83,11 @@ export async function writeTopic(
   if (!fitsPartitions(data.records, ends.length))
     return { count: 0, isKept: true, problem: "it has too few partitions for the seed's records" }
   const parts = splitByPartition(data.records, ends.length, topic.partitioner)
-  const fingerprint = fingerprintOf(topic, parts, data.maxBatchBytes)
+  const fingerprint = fingerprintOf(
+    topic,
+    parts.map((part) => part.length),
+    data.maxBatchBytes,
+  )
   const finish = async (outcome: WriteOutcome): Promise<WriteOutcome> => {
     if (isDryRun) return outcome
     await applyDeferredConfig(requests, topic)
@@ -115,21 +121,19 @@ export async function writeTopic(
  * Tells from its producer ID who wrote the oldest record of a topic that has had records. The
  * origin is unknown if retention or compaction may have removed the seed's records.
  */
-export async function originOfRecords(
-  requests: TopicRequests,
-  topic: SeedTopic,
-): Promise<'this seed' | 'another seed' | 'a client' | 'unknown'> {
-  const { name, data, partitioner } = topic
+export async function originOfRecords(requests: TopicRequests, topic: SeedTopic): Promise<Origin> {
+  const { name } = topic
+  const outline = outlineOf(topic)
   const { topicId, ends } = await endOffsetsOf(requests, name)
   // Partitions may have been added since, to the topic or to the seed.
   const layouts = [...new Set([ends.length, topic.partitions])]
-    .filter((count) => data !== undefined && fitsPartitions(data.records, count))
-    .map((count) => splitByPartition(data!.records, count, partitioner))
-  const isSeeded = (index: number) => layouts.every((parts) => parts[index]?.length)
+    .map((count) => outline?.countsIn(count))
+    .filter((counts) => counts !== undefined)
+  const isSeeded = (index: number) => layouts.every((counts) => counts[index])
   const used = [...ends.keys()].filter((index) => ends[index]! > 0)
   const ranges = await rangesOf(requests, name, ends)
   const oldestIn = (partition: number) => oldestRecord(requests, ranges[partition]!)
-  if (data === undefined) {
+  if (outline === undefined) {
     const all = await finishAll(used.map(oldestIn))
     return all.some((one) => one && one.producerId >= MIN_PRODUCER_ID) ? 'another seed' : 'unknown'
   }
@@ -140,9 +144,9 @@ export async function originOfRecords(
   if (producerId < MIN_PRODUCER_ID) return offset === 0 ? 'a client' : 'unknown'
   const isWrittenWith = (limit: number): boolean =>
     layouts.some(
-      (parts) => producerIdOf(topicId, fingerprintOf(topic, parts, limit)) === producerId,
+      (counts) => producerIdOf(topicId, fingerprintOf(topic, counts, limit)) === producerId,
     )
-  if (isWrittenWith(data.maxBatchBytes)) return 'this seed'
+  if (isWrittenWith(outline.maxBatchBytes)) return 'this seed'
   const { configs } = await requests.describeConfigs(name, [SIZE_KEY])
   return isWrittenWith(Number(configs[0]?.value)) ? 'this seed' : 'another seed'
 }
@@ -157,15 +161,13 @@ async function oldestRecord(requests: TopicRequests, range: OffsetRange) {
 }
 
 /** Markers and producer IDs store the fingerprint, so it must not change for an existing seed. */
-function fingerprintOf(
-  { data, partitioner = 'murmur2' }: SeedTopic,
-  parts: Plan['parts'],
-  maxBatchBytes: number,
-): string {
+function fingerprintOf(topic: SeedTopic, counts: readonly number[], maxBatchBytes: number): string {
+  const { partitioner = 'murmur2' } = topic
+  const { hash, generated } = outlineOf(topic)!
   // A generated key can contain a time, so the counts can differ between two loads of one seed.
-  const counts = data!.generation ? parts.length : parts.map((part) => part.length).join()
+  const layout = generated === 'none' ? counts.join() : counts.length
   const suffix = partitioner === 'murmur2' ? '' : ` ${partitioner}`
-  return sha256(`${data!.hash} ${maxBatchBytes} ${counts}${suffix}`).toString('hex', 0, 16)
+  return sha256(`${hash} ${maxBatchBytes} ${layout}${suffix}`).toString('hex', 0, 16)
 }
 
 function producerIdOf(topicId: string, fingerprint: string): number {

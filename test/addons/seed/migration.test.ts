@@ -3,7 +3,9 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { changeLines } from '../../../src/addons/seed/report.ts'
 import { describeTopicConfigs } from '../../../src/client/admin/configs.ts'
-import { createTopics } from '../../../src/client/admin/topics.ts'
+import { committedOffsets } from '../../../src/client/admin/group-offsets.ts'
+import { TopicRequests } from '../../../src/client/admin/topic-requests.ts'
+import { createTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { produce } from '../../../src/client/index.ts'
 import { avro, lines, load, startTarget, text } from './harness.ts'
 
@@ -47,6 +49,85 @@ test('names all remaining differences in one warning, with the way back', async 
       "  Topic used differs from the seed: it had other records, so the seed's were not written.\n" +
       '  To delete all data and load the seed again, run: samsa reset',
   ])
+})
+
+const offsetsOf = async ({ client }, group) =>
+  Object.fromEntries((await committedOffsets(client, group)).get('orders') ?? [])
+const withGroups = (values, groups = true) =>
+  load({
+    'seed.yaml': JSON.stringify({
+      topics: { orders: { records: values.map((value) => ({ value })) } },
+      groups: groups
+        ? { latest: { offsets: { orders: 'latest' } }, first: { offsets: { orders: { 0: 1 } } } }
+        : {},
+    }),
+  })
+
+test.each([
+  ["the seed's own", ['a', 'b'], { 0: 2 }, { 0: 1 }],
+  ["a client's", [], { 0: 0 }, { 0: 0 }],
+  ["an earlier seed's", ['c'], {}, {}],
+])('offsets that count seed records skip no others, after %s', async (_, values, latest, first) => {
+  const target = await startTarget()
+  await target.apply(await withGroups(values, false))
+  for (let i = 0; i < 3; i++) await writeOwn(target.client, 'orders')
+  await target.apply(await withGroups(['a', 'b']))
+  expect([await offsetsOf(target, 'latest'), await offsetsOf(target, 'first')]).toEqual([
+    latest,
+    first,
+  ])
+})
+
+test('advises a change that keeps the records, after which no difference is left', async () => {
+  const target = await startTarget()
+  const seedWith = (number) =>
+    load({
+      'seed.yaml': `topics:
+        audit: {config: {retention.ms: ${number}000000}, records: [{value: a}]}
+        own: ${number}`,
+    })
+  await target.apply(await seedWith(1))
+  await writeOwn(target.client, 'own')
+  await target.apply(await seedWith(2), { resetCommand: 'samsa reset' })
+  expect(target.warnings[0].split('\n').slice(2)).toEqual([
+    expect.stringContaining('run: samsa topics alter audit --config retention.ms=2000000'),
+    expect.stringContaining('run: samsa topics alter own --partitions 2'),
+  ])
+  const requests = new TopicRequests(target.client)
+  await requests.alterConfigs('audit', [{ name: 'retention.ms', value: '2000000' }])
+  await increasePartitions(target.client, ['own'], 2)
+  expect((await target.apply(await seedWith(2))).differences).toEqual([])
+})
+
+test('does not blame record files for a new schema of generated records', async () => {
+  const target = await startTarget({ schemaRegistry: true })
+  for (const more of [[], [{ name: 'note', type: 'string', default: '' }]]) {
+    const manifest = 'topics: {t: {records: {generate: 3}}}\nschemas: {t-value: t.avsc}'
+    await target.apply(await load({ 'seed.yaml': manifest, 't.avsc': avro('T', [ID, ...more]) }))
+  }
+  expect(target.warnings).toEqual([expect.stringContaining('generated from another schema')])
+})
+
+test.each([
+  ['the registry can judge it', ''],
+  ['the seed also changes the level', ', compatibility: BACKWARD_TRANSITIVE'],
+])("a new schema follows the registry's compatibility policy if %s", async (_, more) => {
+  const target = await startTarget({ schemaRegistry: true })
+  const seedWith = (properties, options = '') =>
+    load({
+      'seed.yaml': `schemas: {t-value: {file: t.json${options}}}`,
+      't.json': JSON.stringify({ type: 'object', properties }),
+    })
+  await target.apply(await seedWith({ id: { type: 'integer' } }))
+  const grown = await seedWith({ id: { type: 'integer' }, note: { type: 'string' } }, more)
+  await expect(target.apply(grown)).rejects.toThrow(/is not BACKWARD\w* compatible/)
+  const response = await fetch(`${target.started.registry.url}/config`, {
+    method: 'PUT',
+    headers: { 'content-type': 'application/json', connection: 'close' },
+    body: '{"compatibilityPolicy":"LENIENT"}',
+  })
+  expect(response.status).toBe(200)
+  expect(changeLines(await target.apply(grown))).toContain('Registered version 2 of t-value')
 })
 
 const ID = { name: 'id', type: 'int' }

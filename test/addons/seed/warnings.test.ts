@@ -134,7 +134,7 @@ test('names what differs from the seed, and stays silent if nothing does', async
       /^Topic t differs from the seed: max.message.bytes is 1048588 .*5000\. To/,
     ),
     expect.stringMatching(
-      /is compact, ?delete instead of delete; its record files .*\/seed --reload/,
+      /is compact, ?delete instead of delete; its record files .*topics alter t .*\/seed --reload/s,
     ),
   ])
 })
