@@ -73,6 +73,9 @@ const BY_CAUSE: Partial<Readonly<Record<NonNullable<RejectedRequest['cause']>, s
   'other-group-type':
     'A group of another type has this ID. Choose another group.id, or stop the members of that ' +
     'group and delete it.',
+  'lost-group':
+    'The group is gone, because it was deleted, or the broker was reset or restarted in memory. ' +
+    'Restart the application, or create a new consumer.',
   'oauth-token':
     "The OAuth token was rejected, and the broker's log says why. Send a valid token: check its " +
     'expiry, issuer, audience and scope.',
@@ -209,7 +212,8 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
     'The transactional calls are in the wrong order. Begin a transaction before producing, ' +
     'and commit or abort it only once.',
   INVALID_PRODUCER_ID_MAPPING:
-    'The transactional.id expired after being unused for too long. Create a new producer.',
+    'The broker does not know this producer, because it was reset or restarted in memory, or the ' +
+    'transactional.id expired. Create a new producer, or restart the application.',
   UNKNOWN_PRODUCER_ID:
     'Retention has deleted all records of this producer, so the broker no longer recognizes ' +
     'its producer ID. Create a new producer.',

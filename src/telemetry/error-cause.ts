@@ -10,4 +10,6 @@ export type ErrorCause =
   | 'assignor-clash'
   /** The group ID is in use with another protocol. */
   | 'other-group-type'
+  /** A member's group no longer exists. Clients do not rejoin after this error. */
+  | 'lost-group'
   | 'oauth-token'

@@ -115,7 +115,7 @@ export function isPermanent(rejected: RejectedRequest): boolean {
   const { error, cause, api, isUsual, isIntended } = rejected
   if (isUsual || isIntended === true) return false
   if (error === null) return MISCONFIGURED.has(cause)
-  if (cause === 'other-group-type') return true
+  if (cause === 'other-group-type' || cause === 'lost-group') return true
   if (RECOVERABLE.has(error) || isRepeatedSetup({ error, api }) || PROBES.test(api ?? ''))
     return false
   // A retry sends the same bytes.

@@ -646,6 +646,12 @@ const GROUPS: Row[] = [
     run: join('consumer'),
     remedies: { 'Stop that member': stopOther, 'wait for its session': (app) => app.pass(50_000) },
   },
+  ...(['consumer', 'share'] as const).map((type) => ({
+    advice: 'lost-group',
+    when: `it is a ${type} group`,
+    run: (app) => app.join(type, { fields: { memberEpoch: 3 } }),
+    remedies: { 'create a new consumer': { run: join(type) } },
+  })),
   {
     advice: 'FENCED_MEMBER_EPOCH',
     run: (app) => [0, 9].map((memberEpoch) => app.join('consumer', { fields: { memberEpoch } })),

@@ -38,6 +38,8 @@ export interface RunningBroker {
    * without `telemetry`.
    */
   report<About extends keyof Reports>(query: QueryAbout<About>): Promise<Reports[About] | undefined>
+  /** Returns the client ID of each open connection from another process. */
+  clientIds?(): string[]
   /** Allows the process to exit while the broker is running, like `unref()` on a Node.js server. */
   unref(): void
   /**

@@ -106,6 +106,14 @@ export class BoundListeners {
     await Promise.all(this.#listeners.map(({ listener }) => listener.close()))
   }
 
+  /** Returns the client ID of each connection from another process that has sent a request. */
+  clientIds(): string[] {
+    return this.#listeners
+      .flatMap(({ listener }) => [...listener.connections])
+      .filter(({ socket }) => socket.principal === undefined)
+      .flatMap(({ clientId }) => clientId ?? [])
+  }
+
   bound(): BoundListener[] {
     return this.#listeners.map(({ config, listener }) => ({
       name: config.name,

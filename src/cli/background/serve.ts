@@ -54,6 +54,7 @@ interface ReadyBroker {
   readonly ports: Ports
   readonly allPorts: readonly number[]
   readonly applySeed: (() => Promise<SeedLog>) | undefined
+  readonly broker: { clientIds?(): string[] }
 }
 
 /** With 'denied' the broker has only the record, and with 'none' it writes nothing. */
@@ -191,6 +192,7 @@ class BrokerServer {
         workingDirectory,
         settings: await settings(),
         ports,
+        clientIds: [...new Set(this.#ready?.broker.clientIds?.())],
       } satisfies Launch
     }
     if (request.name !== 'stop')

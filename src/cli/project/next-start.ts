@@ -16,7 +16,7 @@ import { POLL_INTERVAL_MS, settledStatus } from '../background/progress.ts'
 import { launchOf } from '../background/reuse.ts'
 import { describeStatus } from '../background/status.ts'
 import { rejectIfInUse, stopBroker } from '../background/stop.ts'
-import type { BrokerStatus, NextStart } from '../shared/background-control.ts'
+import type { BrokerStatus, Launch, NextStart } from '../shared/background-control.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { errorText } from '../shared/error-text.ts'
 import { clusterAdvice, statusIn } from '../shared/project-broker.ts'
@@ -34,7 +34,7 @@ export interface Relaunch {
   readonly environment: Environment
   readonly seed: Seed | undefined
   /** The broker that is going to be replaced. */
-  readonly running: (BrokerStatus & { readonly ports: readonly number[] }) | undefined
+  readonly running: (BrokerStatus & Pick<Launch, 'ports' | 'clientIds'>) | undefined
 }
 
 /**
@@ -74,7 +74,7 @@ export async function planRelaunch(context: CommandContext, directory: string): 
   const { seeding } = await withSeed(ofStart, plan, log)
   rejectUnsupported(plan.config)
   checkListeners(context, staticLayers(plan.config))
-  const running = status && { ...status, ports: launch!.ports }
+  const running = status && { ...status, ports: launch!.ports, clientIds: launch!.clientIds }
   return { plan, environment, seed: seeding?.seed, running }
 }
 

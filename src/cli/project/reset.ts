@@ -8,6 +8,7 @@ import { withProgramName } from '../shared/hints.ts'
 import { projectDirectory } from '../shared/project-folder.ts'
 import { declaredFolder } from '../../project/folder.ts'
 import { erasableDirectory, eraseData } from '../start/erase.ts'
+import { applicationsNotice } from './applications.ts'
 import { checkPorts, planRelaunch, relaunch } from './next-start.ts'
 
 export const resetDeclaration = {
@@ -66,6 +67,7 @@ export async function reset(context: CommandContext, words: readonly string[]): 
     )
   }
   if (running !== undefined) await checkPorts(context, next)
+  context.error(applicationsNotice(running?.clientIds ?? []))
   if (!options.yes) {
     context.error(`This deletes all topics, records, groups and schemas in ${place}.\n`)
     await confirm(context, 'samsa reset')

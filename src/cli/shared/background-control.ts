@@ -30,6 +30,8 @@ export interface Launch {
   readonly settings: Readonly<Record<string, string>>
   /** All ports on which the broker listens. */
   readonly ports: readonly number[]
+  /** The distinct IDs of the clients that are connected now. */
+  readonly clientIds: readonly string[]
 }
 
 /** The reply to `seed`, which applies the broker's seed folder again. */

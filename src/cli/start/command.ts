@@ -153,7 +153,7 @@ async function runBroker(
   }
   const details = detailsOf(config, broker, ports, console?.port)
   const applySeed = seeding?.applyAgain
-  registration.ready({ details, ...boundPorts(config, broker, details), applySeed })
+  registration.ready({ details, ...boundPorts(config, broker, details), applySeed, broker })
   context.reportDetails?.(details)
   const { isTaken } = registration
   announce(context, plan, broker, { log, others: ports, console: console?.port, token, isTaken })

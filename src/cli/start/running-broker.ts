@@ -20,6 +20,7 @@ export interface RunningBroker {
   readonly clusterId: string
   readonly startedInMs: number
   report?(query: Query): Promise<Reports[keyof Reports] | undefined>
+  clientIds?(): string[]
   stop(options?: { readonly withAll?: boolean }): Promise<void>
 }
 

@@ -103,3 +103,19 @@ fullTest('an incomplete last line is ignored, and other damage names its remedy'
   fs.rmSync(journal)
   await ok('start --detach')
 })
+
+fullTest("a reset names the connected applications, but not Samsa's own clients", async () => {
+  const project = `${FREE_PORTS}mqtt-port: 0\nrest-port: 0\ncontrol-port: 0`
+  const { run, ok, status } = await repository({ ...FILES, 'samsa.yaml': project })
+  await ok('start --detach')
+  expect(await run('reset --yes')).toMatchObject({ code: 0, error: '' })
+  const client = idsOf(await status()).connect('billing')
+  try {
+    await client.metadata([])
+    expect((await run('reset --yes')).error).toMatch(
+      /^Applications are connected: billing\nRestart/,
+    )
+  } finally {
+    await client.close()
+  }
+})

@@ -14,16 +14,19 @@ export function idsOf(status: { bootstrapServers: string; schemaRegistryUrl?: st
     const options = { method, headers, ...(body && { body: JSON.stringify(body) }) }
     return JSON.parse(await (await fetch(`${status.schemaRegistryUrl}${path}`, options)).text())
   }
+  const connect = (clientId: string) => {
+    const bootstrap = [{ host: 'localhost', port: Number(status.bootstrapServers.split(':')[1]) }]
+    return new Client({ network: tcpNetwork(), clock: systemClock(), clientId, bootstrap })
+  }
   return {
     call,
     register: async (subject: string, schema: string, more = {}): Promise<number> =>
       (await call('POST', `/subjects/${subject}/versions`, { schema, ...more })).id,
     schema: async (id: number, context = ''): Promise<string | undefined> =>
       (await call('GET', `/schemas/ids/${id}?subject=${context}`)).schema,
+    connect,
     async producerId(): Promise<number> {
-      const bootstrap = [{ host: 'localhost', port: Number(status.bootstrapServers.split(':')[1]) }]
-      const options = { network: tcpNetwork(), clock: systemClock(), clientId: 'test' }
-      const client = new Client({ ...options, bootstrap })
+      const client = connect('test')
       try {
         const draft = { transactionalId: null, transactionTimeoutMs: 0 }
         const { errorCode, producerId } = await client.send(InitProducerId, draft)

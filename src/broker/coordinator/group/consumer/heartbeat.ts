@@ -18,7 +18,13 @@ import {
 import { runOrRollBack } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { validateMemberId, STATIC_LEAVE_EPOCH, unknownMember } from '../modern/named-member.ts'
-import { isGroupError, type GroupError, groupError, otherGroupType } from '../modern/group-error.ts'
+import {
+  isGroupError,
+  type GroupError,
+  groupError,
+  lostGroup,
+  otherGroupType,
+} from '../modern/group-error.ts'
 import type { Caller, ConsumerHeartbeatRequest, ConsumerHeartbeatResponse } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
 import { type GroupContext, findGroup, hasGroup } from '../shard-state.ts'
@@ -151,7 +157,7 @@ function openGroup(context: GroupContext, request: ConsumerHeartbeatRequest): Dr
     return otherGroupType(`Group ${groupId} is not a consumer group.`)
   }
   if (request.memberEpoch === 0) return newDraft(context, groupId)
-  return groupError(errors.GROUP_ID_NOT_FOUND, `Consumer group ${groupId} not found.`)
+  return lostGroup(`Consumer group ${groupId} not found.`)
 }
 
 /**

@@ -21,3 +21,8 @@ export function otherGroupType(errorMessage: string): GroupError {
 export function isGroupError(value: object): value is GroupError {
   return 'errorCode' in value && value.errorCode !== 0
 }
+
+/** The error for the heartbeat of a member whose group does not exist. */
+export function lostGroup(errorMessage: string): GroupError {
+  return { errorCode: errors.GROUP_ID_NOT_FOUND, errorMessage, errorCause: 'lost-group' }
+}

@@ -7,7 +7,13 @@ import { runOrRollBack } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { unknownMember } from '../modern/named-member.ts'
 import { startTimer, stopTimer } from '../modern/member-timers.ts'
-import { isGroupError, type GroupError, groupError, otherGroupType } from '../modern/group-error.ts'
+import {
+  isGroupError,
+  type GroupError,
+  groupError,
+  lostGroup,
+  otherGroupType,
+} from '../modern/group-error.ts'
 import { targetOf, topicIdsOf } from '../modern/target.ts'
 import type { Caller } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
@@ -131,7 +137,7 @@ function openGroup(
     return otherGroupType(`Group ${groupId} is not a share group.`)
   }
   if (memberEpoch === 0) return newDraft(context, groupId)
-  return groupError(errors.GROUP_ID_NOT_FOUND, `Share group ${groupId} not found.`)
+  return lostGroup(`Share group ${groupId} not found.`)
 }
 
 /** Validates the sender and returns its member state from before this heartbeat. */
