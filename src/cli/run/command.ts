@@ -135,7 +135,7 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
   } finally {
     progress.traces?.close()
   }
-  const ending = conclude(context, request, progress)
+  const ending = await conclude(context, request, progress)
   // Without --chaos, the exit code is kept, because a signal is the normal way to stop a server.
   const isInterrupted = progress.rounds[0]?.outcome === 'interrupted'
   report(isInterrupted ? { ...ending, outcome: 'interrupted' } : ending)

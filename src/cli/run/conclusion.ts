@@ -6,6 +6,7 @@ import { notice } from '../shared/notice.ts'
 import { powerShellCommand } from './chaos/repeat-command.ts'
 import { resultsText } from './chaos/results-text.ts'
 import { hasTried } from './chaos/round-result.ts'
+import { warnOfProjectBroker } from './project-broker-warning.ts'
 import type { RunReport } from './report-file.ts'
 import type { Progress, Run } from './rounds.ts'
 import { findingsText, missingTopicsText, warningsText } from './summary.ts'
@@ -15,13 +16,18 @@ export type RunOutcome = Pick<RunReport, 'outcome' | 'error'> & { readonly exitC
 const PASSED: RunOutcome = { outcome: 'passed', exitCode: 0 }
 const FAILED: RunOutcome = { outcome: 'failed', exitCode: EXIT_FAILURE }
 
-export function conclude(context: CommandContext, request: Run, progress: Progress): RunOutcome {
+export async function conclude(
+  context: CommandContext,
+  request: Run,
+  progress: Progress,
+): Promise<RunOutcome> {
   const { rounds, interruption } = progress
   const { exitCode, findings } = progress.calm!
   printResults(context, request, progress)
   if (interruption !== undefined) return { outcome: 'interrupted', exitCode: interruption }
 
   printSetupHints(context, request, progress)
+  await warnOfProjectBroker(context, progress.calm!.usedServices)
   if (exitCode !== 0) return { outcome: 'failed', exitCode }
   if (rounds.some(({ outcome }) => outcome === 'failed' || outcome === 'inconclusive'))
     return FAILED
