@@ -3,6 +3,7 @@ import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
 import type { SchemaToRegister } from '../../addons/registry/serde/index.ts'
 import { isSchemaError } from '../../addons/registry/serde/schema-errors.ts'
+import { nullIfRejected } from '../../addons/registry/serde/subject-admin.ts'
 import { referenceAdvice, withReferences } from '../shared/schema-files.ts'
 import { print, printMessage, type Run } from './request.ts'
 import { explainMissing } from './subjects.ts'
@@ -18,7 +19,7 @@ export async function register(run: Run): Promise<number> {
       throw new StartFailure(error.message + advice, EXIT_FAILURE, error)
     })
   const { id, version, isNew } = added
-  const place = `${version === null ? 'a version' : `version ${version}`} of ${subject} (ID ${id})`
+  const place = placeText(subject, version, id)
   const message = isNew
     ? `Registered ${options.schema} as ${place}`
     : `${options.schema} is already ${place}`
@@ -32,8 +33,9 @@ export async function register(run: Run): Promise<number> {
 export async function check(run: Run): Promise<number> {
   const { formats, registry, options, version } = run
   const subject = run.subjects[0]!
+  const schema = await resolvedSchema(run)
   const { level, isNewSubject, reasons, registeredId } = await formats
-    .checkSchema(registry, subject, await resolvedSchema(run), version)
+    .checkSchema(registry, subject, schema, version)
     .catch(explainMissing(run, subject))
   const isCompatible = reasons.length === 0
   const against = typeof version === 'number' ? `version ${version} of ${subject}` : subject
@@ -43,13 +45,32 @@ export async function check(run: Run): Promise<number> {
   const details = reasons.flatMap((reason) =>
     wrapText(reason, TERMINAL_COLUMNS - 2).map((line, i) => `${i === 0 ? '-' : ' '} ${line}`),
   )
-  const known = registeredId !== undefined && `already a version of ${subject} (ID ${registeredId})`
+  const isAgainstAll = isCompatible && !isNewSubject && typeof version !== 'number'
+  const known = isAgainstAll && (await knownAs(run, schema, registeredId))
   const lines = [
     ...wrapText(`${options.schema} is ${known || verdict}${isCompatible ? '' : ':'}`),
     ...details,
   ]
   print(run, [{ subject, isCompatible, level, isNewSubject, reasons }], lines)
   return isCompatible ? 0 : EXIT_FAILURE
+}
+
+/** A schema that the subject has would otherwise pass as a compatible change. */
+async function knownAs(
+  { registry, subjects }: Run,
+  schema: SchemaToRegister,
+  registeredId: number | undefined,
+): Promise<string | undefined> {
+  const subject = subjects[0]!
+  const lookUp = () => registry.submit(subject, schema, { isLookUp: true }).catch(nullIfRejected)
+  const id = registeredId ?? (await lookUp())
+  if (id === null) return undefined
+  const version = (await registry.versionIn(subject, id).catch(nullIfRejected)) ?? null
+  return `already ${placeText(subject, version, id)}, so no change was checked`
+}
+
+function placeText(subject: string, version: number | null, id: number): string {
+  return `${version === null ? 'a version' : `version ${version}`} of ${subject} (ID ${id})`
 }
 
 function resolvedSchema({ registry, subjects, schema, options }: Run): Promise<SchemaToRegister> {

@@ -144,10 +144,19 @@ test.each([false, true])(
     await samsa('schemas compatibility o-value --level BACKWARD_TRANSITIVE')
     expect(await samsa('schemas check o-value --schema /v3.avsc')).toMatchObject({
       code: 0,
-      out: '/v3.avsc is already a version of o-value (ID 3)\n',
+      out: '/v3.avsc is already version 3 of o-value (ID 3), so no change was checked\n',
     })
   },
 )
+
+test('check says that a file is registered, instead of calling it compatible', async () => {
+  const { samsa } = await setUp()
+  expect(await samsa('schemas check o-value --schema /v2.avsc')).toMatchObject({
+    code: 0,
+    out: '/v2.avsc is already version 2 of o-value (ID 2), so no change was checked\n',
+  })
+  expect((await samsa('schemas check o-value --schema /v3.avsc')).out).toContain('is compatible')
+})
 
 test('check gives each reason within 80 columns, and registers nothing', async () => {
   const { samsa, json } = await setUp()
