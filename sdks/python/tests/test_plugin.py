@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from samsa_kafka import Kafka
 from support import PYTEST, SAMSA, Project
 
 PARALLEL_TESTS = """
@@ -313,3 +314,17 @@ def test_a_skipped_subtest_does_not_make_its_test_count_as_skipped(
     # The run fails, because no hazard takes effect.
     output = project.run(SAMSA, "run", "--chaos-only", "gaps", "--", *PYTEST, code=1)
     assert re.search(r"^  calm.* 2 tests", output, re.MULTILINE), output
+
+
+def test_a_failure_report_omits_the_warnings_that_were_printed_before(
+    kafka: Kafka, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    lease = kafka._lease
+    lines = ["12:00 ERROR A reset has stopped waiting."]
+    monkeypatch.setattr(lease.pool, "warnings", [])
+    monkeypatch.setattr(lease.pool.process, "error_output", lambda: "\n".join(lines))
+    lease.pool.print_warnings()
+    assert "has printed" not in lease.failure_report(None)
+    lines.append("12:01 ERROR The log has failed.")
+    assert lease.failure_report(None).endswith("printed:\n12:01 ERROR The log has failed.")
+    lease.pool.warnings.clear()
