@@ -298,7 +298,7 @@ def test_a_record_of_a_background_task_belongs_to_the_set_up(project: Project) -
 
 @pytest.mark.parametrize("fixture", ["kafka", "kafka_module"])
 def test_plain_wait_skips_what_the_fixture_wrote_before_the_test(
-    project: pytest.Pytester, fixture: str
+    project: Project, fixture: str
 ) -> None:
     tests = f"""
         import pytest
@@ -309,7 +309,7 @@ def test_plain_wait_skips_what_the_fixture_wrote_before_the_test(
 
         @pytest.fixture
         def with_order({fixture}):
-            {fixture}.produce("orders", "own", "left")
+            for value in ("own", "left"): {fixture}.produce("orders", value)
             return {fixture}
 
         @pytest.mark.parametrize("repetition", range(2))
