@@ -7,11 +7,11 @@ import { join, plainPath } from '../../storage/fs/path.ts'
 import { type Field, parseYaml } from '../addons/seed/field.ts'
 import { brokerKey } from '../config/keys/index.ts'
 import { checkAssignment, type ProjectSetting } from '../config/load.ts'
-import type { OptionDeclaration } from './option-declaration.ts'
+import type { StartOption } from './option-declaration.ts'
 import { portNumber } from '../config/port-number.ts'
 import { readText } from '../config/text-file.ts'
 import { PROJECT_FILE, type ProjectHost } from './folder.ts'
-import { confinedPath, confinedSetting, rejectRemoteHost } from './limits.ts'
+import { confinedPath, confinedSetting, rejectRemoteHost, rejectRemoteUrl } from './limits.ts'
 import { START_OPTIONS, type StartOptionName, type StartOptions } from './options.ts'
 
 export interface ProjectFile {
@@ -32,13 +32,13 @@ export const OPTION_KEYS = {
   'log-format': 'samsa.log.format',
 } as const satisfies Partial<Record<StartOptionName, string>>
 
-const DECLARATIONS = new Map(Object.entries<OptionDeclaration>(START_OPTIONS))
+const DECLARATIONS = new Map(Object.entries<StartOption>(START_OPTIONS))
 /** As in Compose files and seeds, these keys only hold anchors. */
 const ANCHOR_KEY = /^x-/
 const SEED_SECTIONS = ['topics', 'schemas', 'groups', 'users', 'acls']
 
 /** Returns the declarations of the options that are keys of the file. */
-export function fileKeys(): Map<string, OptionDeclaration> {
+export function fileKeys(): Map<string, StartOption> {
   return new Map([...DECLARATIONS].filter(([, { notInFile }]) => notInFile === undefined))
 }
 
@@ -82,7 +82,7 @@ function readKeys(
     if (ANCHOR_KEY.test(key)) continue
     const declaration = declarationOf(key, field)
     const name = key as StartOptionName
-    if (declaration.value === 'KEY=VALUE') {
+    if (declaration.holds === 'settings') {
       for (const entry of assignmentsIn(field)) add(...entry, name === 'override')
     } else if (Object.hasOwn(OPTION_KEYS, name)) {
       add(OPTION_KEYS[name as keyof typeof OPTION_KEYS], field.text(), field)
@@ -96,7 +96,7 @@ function readKeys(
   return { ...place, options, fields, settings: [...settings.values()] }
 }
 
-function declarationOf(key: string, field: Field): OptionDeclaration {
+function declarationOf(key: string, field: Field): StartOption {
   const declaration = DECLARATIONS.get(SEED_SECTIONS.includes(key) ? 'topic' : key)
   if (declaration === undefined) field.fail(`Unknown key. ${hintFor(key)}`)
   if (declaration.notInFile === undefined) return declaration
@@ -122,13 +122,14 @@ function valueOf(
   name: StartOptionName,
   field: Field,
 ): string | boolean {
-  const { type, value } = DECLARATIONS.get(name)!
+  const { type, holds } = DECLARATIONS.get(name)!
   if (type === 'boolean') return field.oneOf(['true', 'false']) === 'true'
   const text = field.text()
   return checkAt(field, () => {
-    if (value === 'DIR' || value === 'FILE') return confinedPath(host, folder, text)
-    if (value === 'HOST') rejectRemoteHost(text, `--${name}`)
-    if (value === 'N') portNumber(name, text)
+    if (holds === 'path') return confinedPath(host, folder, text)
+    if (holds === 'host') rejectRemoteHost(text, `--${name}`)
+    if (holds === 'url') rejectRemoteUrl(text, `--${name}`)
+    if (holds === 'port') portNumber(name, text)
     return text
   })
 }

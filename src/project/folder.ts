@@ -16,9 +16,9 @@ export interface ProjectHost {
 }
 
 /** Returns the nearest folder that has samsa.yaml. The container image reads no such file. */
-export function declaredFolder(host: ProjectHost): string | undefined {
+export function declaredFolder(host: ProjectHost, from = '.'): string | undefined {
   if (host.environment['SAMSA_CONTAINER'] === 'true') return undefined
-  const folder = nearestWith(host, [PROJECT_FILE, '.git'])
+  const folder = nearestWith(host, [PROJECT_FILE, '.git'], from)
   return folder !== undefined && exists(host, join(folder, PROJECT_FILE)) ? folder : undefined
 }
 
@@ -32,13 +32,19 @@ export function exists({ fs }: Pick<ProjectHost, 'fs'>, path: string): boolean {
   }
 }
 
-export function nearestWith(host: ProjectHost, names: readonly string[]): string | undefined {
-  let folder = '.'
+/** `from` is the working directory, or an absolute path. */
+export function nearestWith(
+  host: ProjectHost,
+  names: readonly string[],
+  from = '.',
+): string | undefined {
+  let folder = from
   let absolute = host.machine?.absolute(folder)
   while (!names.some((name) => exists(host, join(folder, name)))) {
     if (absolute === undefined || parentOf(absolute) === absolute) return undefined
     absolute = parentOf(absolute)
-    folder = folder === '.' ? '..' : join(folder, '..')
+    if (from !== '.') folder = absolute
+    else folder = folder === '.' ? '..' : join(folder, '..')
   }
   return folder
 }

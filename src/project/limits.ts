@@ -4,24 +4,13 @@
 import { usageFailure } from '../../base/start-failure.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import { isInside, isSamePath, join, parentOf } from '../../storage/fs/path.ts'
-import { withoutListenerPrefix } from '../config/keys/index.ts'
+import { brokerKey, withoutListenerPrefix } from '../config/keys/index.ts'
 import { isLoopback } from '../net/open-port.ts'
 import { exists, PROJECT_FILE, type ProjectHost } from './folder.ts'
 
-const DIRECTORY_KEYS = ['log.dir', 'log.dirs', 'metadata.log.dir']
-/** These keys join another cluster, contact another server, or move the default ports and files. */
-const COMMAND_LINE_KEYS = [
-  'controller.quorum.bootstrap.servers',
-  'controller.quorum.voters',
-  'process.roles',
-  'samsa.container',
-  'samsa.kafka.layout',
-  'sasl.oauthbearer.token.endpoint.url',
-]
-
 /** Whether the value of a configuration key is the path of a file or directory. */
 export function isPathKey(name: string): boolean {
-  return DIRECTORY_KEYS.includes(name) || /\.(location|file)$/.test(name)
+  return brokerKey(withoutListenerPrefix(name))?.holds === 'path'
 }
 
 /** Returns the value of a configuration key, with a path made relative to the working directory. */
@@ -31,24 +20,26 @@ export function confinedSetting(
   name: string,
   value: string,
 ): string {
-  const key = withoutListenerPrefix(name)
+  const { holds, notInFile } = brokerKey(withoutListenerPrefix(name)) ?? {}
   const onCommandLine = `--set ${name}=VALUE`
-  if (DIRECTORY_KEYS.includes(key))
-    throw usageFailure('Choose the directory with the key data-dir.')
-  const namesStore = key === 'sasl.jaas.config' && value.includes('.location')
-  if (COMMAND_LINE_KEYS.includes(key) || namesStore)
+  if (typeof notInFile === 'string') throw usageFailure(notInFile)
+  // The options of a login module can name key stores.
+  if (notInFile || (holds === 'jaas' && value.includes('.location')))
     throw usageFailure(`${PROJECT_FILE} cannot set this key. Pass ${onCommandLine} to samsa start.`)
-  if (isPathKey(key)) return confinedPath(host, folder, value.trim())
-  if (key.endsWith('.url')) {
-    const url = URL.parse(value.trim())
-    rejectRemoteHost(url?.protocol.startsWith('http') ? url.hostname : value, onCommandLine)
-  }
-  for (const listener of key === 'listeners' ? value.split(',') : []) {
-    const [, host] = /^\s*[\w-]+:\/\/(.*):\d+\s*$/.exec(listener) ?? []
-    if (host === undefined) throw usageFailure('Expected NAME://HOST:PORT for each listener.')
-    rejectRemoteHost(host, onCommandLine)
+  if (holds === 'path') return confinedPath(host, folder, value.trim())
+  if (holds === 'url') rejectRemoteUrl(value, onCommandLine)
+  for (const listener of holds === 'listeners' ? value.split(',') : []) {
+    const [, address] = /^\s*[\w-]+:\/\/(.*):\d+\s*$/.exec(listener) ?? []
+    if (address === undefined) throw usageFailure('Expected NAME://HOST:PORT for each listener.')
+    rejectRemoteHost(address, onCommandLine)
   }
   return value
+}
+
+/** Also rejects other text than an HTTP URL, such as the URL of a file or the origin `*`. */
+export function rejectRemoteUrl(text: string, option: string): void {
+  const url = URL.parse(text.trim())
+  rejectRemoteHost(url?.protocol.startsWith('http') ? url.hostname : text, option)
 }
 
 /** `option` is the way to choose this host on the command line. */

@@ -1,4 +1,5 @@
 // The declaration of an option, from which the command line, the help and samsa.yaml are read.
+import type { InTests } from '../config/keys/key.ts'
 
 export interface OptionDeclaration {
   readonly type: 'string' | 'boolean'
@@ -17,9 +18,19 @@ export interface OptionDeclaration {
    * same actions, the heading must name them, because the rows do not.
    */
   readonly heading?: string
-  /** Keeps an option of `samsa start` out of samsa.yaml. The text says what to do instead. */
-  readonly notInFile?: string
 }
+
+/** An option of `samsa start`. Unless it has `notInFile`, it is also a key of samsa.yaml. */
+export type StartOption = OptionDeclaration & {
+  /** Which temporary brokers take the option from samsa.yaml. */
+  readonly inTests: InTests
+  /** Keeps the option out of samsa.yaml. The text says what to do instead. */
+  readonly notInFile?: string
+} & (
+    | { readonly type: 'boolean'; readonly holds?: undefined }
+    /** What the value stands for decides which values the file may have. */
+    | { readonly holds: 'text' | 'path' | 'host' | 'url' | 'port' | 'settings' }
+  )
 
 type OptionValue<O extends OptionDeclaration> = O extends { multiple: true }
   ? readonly string[]

@@ -22,7 +22,7 @@ import { fitsPartitions, splitByPartition } from './partitioning.ts'
 import { RecordLoader, type TopicRules } from './record-loader.ts'
 import { rejectSourceFields } from './record-source.ts'
 import { SchemaCatalog } from './schema-catalog.ts'
-import type { Seed, SeedOffsets, SeedTopic } from './seed.ts'
+import type { Seed, SeedOffsets, SeedSchema, SeedTopic } from './seed.ts'
 
 export interface LoadOptions {
   readonly fs: FileSystem
@@ -31,6 +31,8 @@ export interface LoadOptions {
   readonly clock: Clock
   /** Leaves out the records and the groups' offsets. Avro record files still add their schemas. */
   readonly isStructureOnly?: boolean
+  /** The schemas of another seed, which this seed's records can use. The result omits them. */
+  readonly inheritedSchemas?: readonly SeedSchema[] | undefined
   /** If it is aborted while records are read, loading rejects with its reason. */
   readonly signal?: AbortSignal | undefined
   /** Returns the value of a broker configuration key, or undefined if it has its default. */
@@ -83,7 +85,7 @@ async function readSeed(options: LoadOptions): Promise<Seed> {
   const users = readUsers(sections.users)
   const acls = readAcls(sections.acls)
   const like = options.brokerSetting?.('samsa.like')?.toString()
-  const catalog = await SchemaCatalog.read(sections.schemas, folder, like)
+  const catalog = await SchemaCatalog.read(sections.schemas, folder, like, options.inheritedSchemas)
   const loader = new RecordLoader(folder, catalog, options)
   const defaults = staticLayers(loadConfig())
   const names = new Map<string, string>()

@@ -1,4 +1,5 @@
 // Reads the `schemas` section of seed.yaml: subjects, their versions and their references.
+import { usageFailure } from '../../../base/start-failure.ts'
 import { LEVELS } from '../registry/config.ts'
 import type { ResolvedReference, SchemaType } from '../registry/formats/format.ts'
 import { isLikeVersion7 } from '../registry/release.ts'
@@ -44,6 +45,8 @@ export class SchemaCatalog {
   /** The schemas that were taken from Avro files, by the item that names the file. */
   readonly #avroFileSchemas = new Map<Field, SeedSchema>()
   readonly #encoders = new Map<string, Encoder>()
+  /** The versions of the subjects that the seed builds on, unless it declares them itself. */
+  #inherited = new Map<string, SeedSchema[]>()
   #byFingerprint: Map<string, SeedSchema[]> | undefined
 
   private constructor(folder: SeedFolder, formats: Formats | undefined, like: string | undefined) {
@@ -52,15 +55,21 @@ export class SchemaCatalog {
     this.#formats = formats
   }
 
-  /** `like` is the broker's value of samsa.like. */
+  /** `like` is the broker's value of samsa.like. `inherited` is as in `LoadOptions`. */
   static async read(
     section: Field | undefined,
     folder: SeedFolder,
     like?: string,
+    inherited: readonly SeedSchema[] = [],
   ): Promise<SchemaCatalog> {
     const subjects = section?.entries() ?? []
-    const formats = subjects.length > 0 ? await import('../registry/bundled-formats.ts') : undefined
+    const formats =
+      subjects.length + inherited.length > 0
+        ? await import('../registry/bundled-formats.ts')
+        : undefined
     const catalog = new SchemaCatalog(folder, formats, like)
+    catalog.#inherited = Map.groupBy(inherited, ({ subject }) => subject)
+    for (const [subject] of subjects) catalog.#inherited.delete(subject)
     for (const [subject, field] of subjects) catalog.#declare(subject, field)
     for (const [subject, field] of subjects) catalog.#find({ subject }, (why) => field.fail(why))
     return catalog
@@ -72,6 +81,7 @@ export class SchemaCatalog {
    */
   topicDefault(field: Field | undefined, subject: string): Encoder | undefined {
     if (field === undefined) {
+      if (this.#inherited.has(subject)) return this.encoder({ subject }, failInherited)
       const last = this.#declared.get(subject)?.at(-1)
       return last && this.encoder({ subject }, (why) => last.fail(why))
     }
@@ -173,6 +183,11 @@ export class SchemaCatalog {
   }
 
   #find({ subject, version }: SchemaSelector, fail: Fail): SeedSchema {
+    const inherited = this.#inherited.get(subject)
+    if (inherited !== undefined) {
+      const outside = `${subject} has no version ${version}: expected 1 to ${inherited.length}.`
+      return inherited[(version ?? inherited.length) - 1] ?? fail(outside)
+    }
     const versions =
       this.#declared.get(subject) ??
       fail(`The seed has no subject ${subject}. ${suggestion(subject, [...this.#declared.keys()])}`)
@@ -263,6 +278,10 @@ export class SchemaCatalog {
       throw error
     }
   }
+}
+
+function failInherited(message: string): never {
+  throw usageFailure(message)
 }
 
 function schemaTextOf(file: SeedFile, field: Field): string {

@@ -5,6 +5,7 @@
 // session.
 import process from 'node:process'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { configOf } from '../../testing/brokers/project.ts'
 import { PasswordMask } from '../../testing/trace/password-mask.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { splitCommand } from '../shared/child-command.ts'
@@ -19,7 +20,6 @@ import { version } from '../shared/version.ts'
 import { CHAOS_OPTIONS, chaosPlan } from './chaos/chaos-options.ts'
 import { withoutPasswords } from './chaos/repeat-command.ts'
 import { conclude, type RunOutcome } from './conclusion.ts'
-import { withProjectFlags } from './project-flags.ts'
 import { needsMqtt, needsRegistry, parseProjectVariable } from './project-variables.ts'
 import { type RunReport, writeReport } from './report-file.ts'
 import { type Progress, type Run, runRounds } from './rounds.ts'
@@ -30,7 +30,8 @@ export const runDeclaration = {
   name: 'run',
   summary:
     'Run a command, such as your tests, with a temporary in-memory broker. The command finds ' +
-    'it in KAFKA_BOOTSTRAP_SERVERS. The broker has the settings and the seed of samsa.yaml',
+    'it in KAFKA_BOOTSTRAP_SERVERS. The broker has the settings, topics and schemas of ' +
+    'samsa.yaml, but records only with --seed',
   operands: ['--', 'COMMAND...'],
   options: {
     ...TEST_KAFKA_OPTIONS,
@@ -163,13 +164,18 @@ async function parseRun(context: CommandContext, words: readonly string[]): Prom
   }
   const { options } = parseArguments({ ...runDeclaration, operands: [] }, flags)
   const variables = options.env.map(parseProjectVariable)
-  const brokerFlags = await withProjectFlags(context, {
+  const brokerFlags = {
     ...options,
     'schema-registry': options['schema-registry'] || variables.some(needsRegistry),
     mqtt: options.mqtt || variables.some(needsMqtt),
-  })
-  const kafkaOptions = testBrokerOptions(context, brokerFlags)
-  const areFindingsOff = /^\s*false\s*$/i.test(kafkaOptions.config?.['samsa.findings.enable'] ?? '')
+  }
+  const kafkaOptions = {
+    ...(await testBrokerOptions(context, brokerFlags, 'run')),
+    // The choice also holds for the fixtures that the command starts.
+    ...(options['no-project'] && { project: false }),
+  }
+  const config = configOf(kafkaOptions)
+  const areFindingsOff = /^\s*false\s*$/i.test(config['samsa.findings.enable'] ?? '')
   if (options['fail-on-findings'] && areFindingsOff) {
     throw usageFailure(
       'Cannot use --fail-on-findings with samsa.findings.enable=false. Remove one of them.',
@@ -192,7 +198,7 @@ async function parseRun(context: CommandContext, words: readonly string[]): Prom
     variables,
     given: { program: context.program, flags, command, platform: process.platform },
     mask: new PasswordMask(kafkaOptions.users, {
-      ...kafkaOptions.config,
+      ...config,
       ...Object.fromEntries(variables.map(({ name, template }) => [name, template])),
     }),
     plan: chaosPlan(options),

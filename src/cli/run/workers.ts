@@ -70,8 +70,9 @@ export interface WorkersOptions {
    * worker.
    */
   readonly registryPort?: () => number | undefined
-  /** Like `registryPort`, for the first broker's MQTT port. */
+  /** Like `registryPort`, for the first broker's MQTT port and REST proxy. */
   readonly mqttPort?: () => number | undefined
+  readonly restProxyPort?: () => number | undefined
   /** Prints a message for the user. */
   readonly print: (message: string) => void
 }
@@ -121,6 +122,8 @@ export class Workers implements ConnectionRouter {
     if (home === undefined) return undefined
     if (connection.to === this.#options.mqttPort?.())
       return (accepted) => home.acceptAtMqtt(accepted)
+    if (connection.to === this.#options.restProxyPort?.())
+      return (accepted) => home.acceptAtRestProxy(accepted)
     const isForSchemas = connection.to === this.#options.registryPort?.()
     return (accepted) => (isForSchemas ? home.acceptAtRegistry(accepted) : home.accept(accepted))
   }

@@ -21,9 +21,8 @@ import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { confirm } from '../shared/confirm.ts'
 import { brokerIn } from '../shared/project-broker.ts'
-import { readProjectFile } from '../../project/file.ts'
+import { resolveProject } from '../../project/resolve.ts'
 import { projectDirectory } from '../shared/project-folder.ts'
-import { declaredFolder } from '../../project/folder.ts'
 import { registryHandler } from '../shared/registry-handler.ts'
 import { table } from '../shared/table.ts'
 import { checkRetention, type ExistingTopic, existingTopics } from './plan.ts'
@@ -76,8 +75,7 @@ export async function runSeed(context: CommandContext, words: readonly string[])
 
 /** Rejects with StartFailure. */
 async function projectSeed(context: CommandContext): Promise<string> {
-  const folder = declaredFolder(context)
-  const seed = folder && (await readProjectFile(context, folder)).options.seed
+  const seed = (await resolveProject(context))?.options.seed
   if (seed) return seed
   throw usageFailure(
     "Missing argument DIR. Pass a seed folder, or name one in the project's samsa.yaml.",

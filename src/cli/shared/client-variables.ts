@@ -14,12 +14,14 @@ export interface ClientTargets {
   readonly java: Readonly<Record<string, string>>
   readonly registry: { readonly url: string; readonly userInfo?: string | undefined } | undefined
   readonly mqttUrl: string | undefined
+  readonly restProxyUrl?: string | undefined
 }
 
 export function clientVariables({
   java,
   registry,
   mqttUrl,
+  restProxyUrl,
 }: ClientTargets): Record<string, string> {
   const servers = java['bootstrap.servers']!
   return {
@@ -31,6 +33,7 @@ export function clientVariables({
       SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO: registry.userInfo,
     }),
     ...(mqttUrl !== undefined && { MQTT_URL: mqttUrl }),
+    ...(restProxyUrl !== undefined && { REST_PROXY_URL: restProxyUrl }),
     ...frameworkVariables(java, registry),
   }
 }

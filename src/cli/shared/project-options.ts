@@ -7,7 +7,7 @@ import type { ConfigurationOptions } from './configuration.ts'
 import type { CommandContext } from './context.ts'
 import type { ProjectFile } from '../../project/file.ts'
 import { DATA_DIRECTORY } from './project-folder.ts'
-import { declaredFolder } from '../../project/folder.ts'
+import { resolveProject } from '../../project/resolve.ts'
 import type { StartOptions } from '../../project/options.ts'
 
 const CONSOLE_CHOICES = ['console-port', 'no-console']
@@ -16,7 +16,7 @@ const CONSOLE_CHOICES = ['console-port', 'no-console']
  * Returns samsa.yaml, unless the command line names another broker by its data directory or its
  * properties file. Rejects with StartFailure.
  */
-export async function projectFileFor(
+export function projectFileFor(
   context: CommandContext,
   { options, operands }: { options: ConfigurationOptions; operands: readonly string[] },
 ): Promise<ProjectFile | undefined> {
@@ -25,10 +25,7 @@ export async function projectFileFor(
     options['data-dir'] !== undefined ||
     [...options.set, ...(options.override ?? [])].some((text) => /^\s*log\.dirs?\s*=/.test(text))
   const isApacheScript = Boolean(environment[SERVER_LOG_VARIABLE] || environment[LAYOUT_VARIABLE])
-  if (namesDirectory || operands.length > 0 || isApacheScript) return undefined
-  const folder = declaredFolder(context)
-  if (folder === undefined) return undefined
-  return (await import('../../project/file.ts')).readProjectFile(context, folder)
+  return resolveProject(context, !namesDirectory && operands.length === 0 && !isApacheScript)
 }
 
 /**

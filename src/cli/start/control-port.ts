@@ -77,7 +77,7 @@ export async function openControlEndpoint(
         Promise.resolve({ broker, instruments, port, registry, mqtt, seed, isSeeded: true }),
       )
       await kafka.start()
-      clusters = new Clusters(kafka)
+      clusters = new Clusters(kafka, { project: true })
       ready({ clusters })
     },
     stop: async () => {

@@ -5,7 +5,7 @@ import { detach } from '../background/detach.ts'
 import { nextEnvironment } from '../background/launch-variables.ts'
 import type { Launch } from '../shared/background-control.ts'
 import type { CommandContext } from '../shared/context.ts'
-import type { OptionDeclaration } from '../../project/option-declaration.ts'
+import type { StartOption } from '../../project/option-declaration.ts'
 import { isPathKey } from '../../project/limits.ts'
 import { START_OPTIONS, type StartOptionName } from '../../project/options.ts'
 import { version } from '../shared/version.ts'
@@ -86,10 +86,9 @@ export function settingsOf(
  * meaning of a relative path from the command line or the environment.
  */
 function backgroundFolder({ project, typed, config }: StartPlan): string | undefined {
-  const declarations = Object.entries<OptionDeclaration>(START_OPTIONS)
+  const declarations = Object.entries<StartOption>(START_OPTIONS)
   const hasPathOption = declarations.some(
-    ([name, { value }]) =>
-      (value === 'DIR' || value === 'FILE') && typed[name as StartOptionName] !== undefined,
+    ([name, { holds }]) => holds === 'path' && typed[name as StartOptionName] !== undefined,
   )
   const hasPathKey = [...config.explicit.keys()].some(
     (name) => isPathKey(name) && config.sourceOf(name) !== 'file',

@@ -3,6 +3,8 @@ import { boolean, int, javaClass, list, long, string } from './key.ts'
 
 export const processKeys = {
   'advertised.listeners': list(null, {
+    holds: 'listeners',
+    inTests: 'none',
     distinct: true,
     notEmpty: true,
     doc:
@@ -22,7 +24,10 @@ export const processKeys = {
     used: false,
     doc: 'Number of threads for background tasks (Samsa runs them in small steps on one thread).',
   }),
-  'broker.id': int(-1, { doc: 'Older name of `node.id`.' }),
+  'broker.id': int(-1, {
+    inTests: 'none',
+    doc: 'Older name of `node.id`.',
+  }),
   'broker.rack': string(null, {
     doc: 'Rack of this broker, reported to clients so that they can prefer nearby replicas.',
   }),
@@ -53,6 +58,7 @@ export const processKeys = {
     doc: 'Number of delayed Fetch requests between purges of the completed ones.',
   }),
   'inter.broker.listener.name': string(null, {
+    inTests: 'none',
     doc: 'Name of the listener used for communication between brokers.',
   }),
   'kafka.metrics.polling.interval.secs': int(10, {
@@ -68,11 +74,14 @@ export const processKeys = {
   'listener.security.protocol.map': string(
     'SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT',
     {
+      inTests: 'none',
       dynamic: 'per-broker',
       doc: 'Security protocol of each listener name, as NAME:PROTOCOL pairs.',
     },
   ),
   listeners: list('PLAINTEXT://:9092', {
+    holds: 'listeners',
+    inTests: 'none',
     distinct: true,
     notEmpty: true,
     dynamic: 'per-broker',
@@ -134,6 +143,7 @@ export const processKeys = {
     doc: 'Duration of each metrics sample.',
   }),
   'node.id': int(null, {
+    inTests: 'none',
     min: 0,
     required: true,
     doc: 'Id of this node, which must be unique in the cluster (default: 1).',
@@ -155,6 +165,7 @@ export const processKeys = {
     doc: 'Default number of partitions for new topics.',
   }),
   'process.roles': list(null, {
+    notInFile: true,
     distinct: true,
     notEmpty: true,
     oneOf: ['broker', 'controller'],

@@ -535,6 +535,7 @@ export const coordinatorKeys = {
       'created.',
   }),
   'offsets.topic.replication.factor': short(3, {
+    inTests: 'run',
     min: 1,
     doc: 'Replication factor of the offsets topic.',
   }),
@@ -577,6 +578,7 @@ export const coordinatorKeys = {
     doc: 'Compression codec of the share group state topic.',
   }),
   'share.coordinator.state.topic.min.isr': short(2, {
+    inTests: 'run',
     min: 1,
     doc: 'Minimum number of in-sync replicas for writes to the share group state topic.',
   }),
@@ -590,6 +592,7 @@ export const coordinatorKeys = {
     doc: 'Interval at which obsolete records are deleted from the share group state topic.',
   }),
   'share.coordinator.state.topic.replication.factor': short(3, {
+    inTests: 'run',
     min: 1,
     doc: 'Replication factor of the share group state topic.',
   }),
@@ -634,6 +637,7 @@ export const coordinatorKeys = {
     doc: 'Read buffer size for loading transaction state.',
   }),
   'transaction.state.log.min.isr': int(2, {
+    inTests: 'run',
     min: 1,
     doc: 'Minimum number of in-sync replicas for writes to the transaction state topic.',
   }),
@@ -642,6 +646,7 @@ export const coordinatorKeys = {
     doc: 'Number of partitions of the transaction state topic.',
   }),
   'transaction.state.log.replication.factor': short(3, {
+    inTests: 'run',
     min: 1,
     doc: 'Replication factor of the transaction state topic.',
   }),

@@ -2,7 +2,7 @@
 import { ownValue } from '../../../base/own-value.ts'
 import { processKeys } from './broker.ts'
 import { coordinatorKeys, groupKeys } from './group.ts'
-import type { Key, ValueOf } from './key.ts'
+import type { InTests, Key, ValueOf } from './key.ts'
 import { logKeys } from './log.ts'
 import { quotaKeys, throttleKeys } from './quota.ts'
 import { replicationKeys } from './replication.ts'
@@ -41,6 +41,15 @@ export { groupKeys, topicKeys }
 
 export function brokerKey(name: string): Key | undefined {
   return ownValue<Key>(brokerKeys, name)
+}
+
+/** Returns which temporary brokers take a broker key from samsa.yaml. */
+export function inTestsOf(name: string): InTests {
+  const key = brokerKey(name)
+  // The keys of one listener are left out with the listeners.
+  if (key === undefined) return 'none'
+  const isSecurity = Object.hasOwn(securityKeys, name) || Object.hasOwn(authorizerKeys, name)
+  return key.inTests ?? (isSecurity ? 'run' : 'all')
 }
 
 export function topicKey(name: string): Key | undefined {

@@ -55,6 +55,9 @@ interface Synonym {
   readonly times: number
 }
 
+/** The temporary brokers that take a value from samsa.yaml: all, only that of `samsa run`, or none. */
+export type InTests = 'all' | 'run' | 'none'
+
 export interface KeyOptions extends Rules {
   /**
    * A one-sentence description, shown by DescribeConfigs and in docs/reference/configuration.md.
@@ -67,6 +70,12 @@ export interface KeyOptions extends Rules {
   readonly internal?: true
   /** Apache Kafka has no default for this key and requires it. Samsa can start without it. */
   readonly required?: true
+  /** What the text stands for, if it leads to a file or an address. samsa.yaml limits these. */
+  readonly holds?: 'path' | 'url' | 'listeners' | 'jaas'
+  /** Keeps the key out of samsa.yaml. A text says what to do instead. */
+  readonly notInFile?: true | string
+  /** Which temporary brokers take the key from samsa.yaml. Default: all, except for security keys. */
+  readonly inTests?: InTests
   /** For topic and group keys, the broker keys to fall back to, in order of precedence. */
   readonly from?: readonly Synonym[]
 }

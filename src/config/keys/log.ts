@@ -95,6 +95,8 @@ export const logKeys = {
     doc: 'Default for the topic key `cleanup.policy`.',
   }),
   'log.dir': list('/tmp/kafka-logs', {
+    holds: 'path',
+    notInFile: 'Choose the directory with the key data-dir.',
     directories: true,
     distinct: true,
     notEmpty: true,
@@ -107,6 +109,8 @@ export const logKeys = {
       'shuts down.',
   }),
   'log.dirs': list(null, {
+    holds: 'path',
+    notInFile: 'Choose the directory with the key data-dir.',
     directories: true,
     distinct: true,
     notEmpty: true,
@@ -261,6 +265,7 @@ export const logKeys = {
     doc: 'Default for the topic key `max.message.bytes`.',
   }),
   'min.insync.replicas': int(1, {
+    inTests: 'run',
     min: 1,
     dynamic: 'cluster-wide',
     doc: 'Default for the topic key `min.insync.replicas`.',

@@ -15,6 +15,7 @@ export const replicationKeys = {
     doc: 'Whether the broker transfers leadership of its partitions before it shuts down.',
   }),
   'controller.listener.names': list(null, {
+    inTests: 'none',
     distinct: true,
     notEmpty: true,
     required: true,
@@ -41,6 +42,7 @@ export const replicationKeys = {
     doc: 'Whether a controller that is not a voter automatically asks to join the quorum.',
   }),
   'controller.quorum.bootstrap.servers': list('', {
+    notInFile: true,
     pattern: /^.+:\d+$/,
     shape: 'host:port entries',
     doc: 'Comma-separated `host:port` addresses used to discover the controller quorum.',
@@ -74,6 +76,7 @@ export const replicationKeys = {
     doc: 'Backoff before a failed request between quorum members is retried.',
   }),
   'controller.quorum.voters': list('', {
+    notInFile: true,
     pattern: /^\d+@.+:\d+$/,
     shape: 'id@host:port entries',
     doc:
@@ -85,6 +88,7 @@ export const replicationKeys = {
     doc: 'Timeout for requests to the controller.',
   }),
   'default.replication.factor': int(1, {
+    inTests: 'run',
     doc: 'Default replication factor for new topics.',
   }),
   'follower.fetch.last.tiered.offset.enable': boolean(false, {
@@ -117,6 +121,8 @@ export const replicationKeys = {
     doc: 'Interval between checks for partitions that are not led by their preferred replica.',
   }),
   'metadata.log.dir': string(null, {
+    holds: 'path',
+    notInFile: 'Choose the directory with the key data-dir.',
     doc: 'Directory for the metadata log (default: the first directory in `log.dirs`).',
   }),
   'metadata.log.max.record.bytes.between.snapshots': long(20971520, {

@@ -24,16 +24,19 @@ export const samsaKeys = {
       'limited, without changing stored feature levels (default: no limit).',
   }),
   'samsa.log.level': string('info', {
+    inTests: 'none',
     oneOf: ['debug', 'info', 'warn', 'error'],
     doc:
       'Initial log level, where `debug` logs every request (an embedded broker uses its `log` ' +
       'option instead).',
   }),
   'samsa.log.format': string('text', {
+    inTests: 'none',
     oneOf: ['text', 'json'],
     doc: 'Log format: `text` for people, or `json` for one JSON object per line.',
   }),
   'samsa.profile': string('development', {
+    inTests: 'run',
     oneOf: ['development', 'kafka'],
     doc:
       'Set of defaults to use: `development` for a single developer machine, or `kafka` for ' +
@@ -41,6 +44,7 @@ export const samsaKeys = {
       'configured).',
   }),
   'samsa.shortcuts': boolean(true, {
+    inTests: 'run',
     doc: "Whether to use the defaults that are faster or more lenient than Apache Kafka's.",
   }),
   'samsa.test.fetch.max.wait.ms': int(2_147_483_647, {
@@ -62,12 +66,14 @@ export const samsaKeys = {
       'optionally limited to a `client`, `group` or `topic`.',
   }),
   'samsa.kafka.layout': string(null, {
+    notInFile: true,
     oneOf: ['3', '4'],
     doc:
       'Set by a folder of `samsa kafka-home`: listeners without a host are local, and with `3`, ' +
       'a broker joins the controller at `zookeeper.connect`.',
   }),
   'samsa.container': boolean(false, {
+    notInFile: true,
     doc:
       'Whether to use container defaults: listen on all interfaces, store data in `/data`, ' +
       "and print the log lines that scripts and Testcontainers wait for with Apache Kafka's " +
@@ -84,16 +90,20 @@ export const samsaKeys = {
     doc: "Timeout for a client's TLS handshake, and separately for its SASL authentication.",
   }),
   'samsa.token': password({
+    inTests: 'run',
     doc:
       'Password for the control port and the console (default: none, except in a container ' +
       'or a console that holds credentials, for which each start generates and prints one).',
   }),
   'samsa.jaas.file': string(null, {
+    holds: 'path',
+    inTests: 'run',
     doc:
       'JAAS file for listeners that have no `sasl.jaas.config` (can also be set with ' +
       '`-Djava.security.auth.login.config` in `KAFKA_OPTS`).',
   }),
   'samsa.scram.users': password({
+    inTests: 'run',
     doc:
       'SCRAM users to create at the first start, as space-separated entries such as ' +
       '`SCRAM-SHA-256=[name=alice,password=secret]`.',

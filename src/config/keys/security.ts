@@ -57,6 +57,7 @@ export const securityKeys = {
     doc: 'SASL mechanisms that the broker accepts.',
   }),
   'sasl.jaas.config': password({
+    holds: 'jaas',
     dynamic: 'per-broker',
     doc: 'JAAS login module and its options for SASL.',
   }),
@@ -185,10 +186,12 @@ export const securityKeys = {
     doc: 'Subject (`sub`) claim of the OAuth client assertion.',
   }),
   'sasl.oauthbearer.assertion.file': string(null, {
+    holds: 'path',
     used: false,
     doc: 'File that contains a pre-generated OAuth client assertion.',
   }),
   'sasl.oauthbearer.assertion.private.key.file': string(null, {
+    holds: 'path',
     used: false,
     doc: 'File that contains the private key for signing OAuth client assertions.',
   }),
@@ -197,6 +200,7 @@ export const securityKeys = {
     doc: 'Passphrase of the private key for signing OAuth client assertions.',
   }),
   'sasl.oauthbearer.assertion.template.file': string(null, {
+    holds: 'path',
     used: false,
     doc: 'Template file that contains claims for OAuth client assertions.',
   }),
@@ -229,6 +233,7 @@ export const securityKeys = {
     doc: 'Initial backoff before a failed JWKS request is retried.',
   }),
   'sasl.oauthbearer.jwks.endpoint.url': string(null, {
+    holds: 'url',
     doc: 'URL of the JSON Web Key Set (JWKS) used to verify token signatures.',
   }),
   'sasl.oauthbearer.jwt.retriever.class': javaClass(
@@ -253,6 +258,8 @@ export const securityKeys = {
     doc: 'Name of the token claim that contains the principal.',
   }),
   'sasl.oauthbearer.token.endpoint.url': string(null, {
+    holds: 'url',
+    notInFile: true,
     doc: 'URL of the OAuth token endpoint.',
   }),
   'sasl.server.callback.handler.class': javaClass(null, {
@@ -264,6 +271,7 @@ export const securityKeys = {
     doc: 'Maximum size of a SASL message before authentication completes.',
   }),
   'security.inter.broker.protocol': string('PLAINTEXT', {
+    inTests: 'none',
     oneOf: ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'],
     doc:
       'Security protocol for connections between brokers, used if ' +
@@ -325,6 +333,7 @@ export const securityKeys = {
     doc: "The broker's private key, in PEM format.",
   }),
   'ssl.keystore.location': string(null, {
+    holds: 'path',
     dynamic: 'per-broker',
     doc: "Path of the key store that contains the broker's private key and certificates.",
   }),
@@ -365,6 +374,7 @@ export const securityKeys = {
     doc: 'Trusted CA certificates, in PEM format.',
   }),
   'ssl.truststore.location': string(null, {
+    holds: 'path',
     dynamic: 'per-broker',
     doc: 'Path of the trust store that contains the trusted CA certificates.',
   }),

@@ -84,11 +84,11 @@ export function checkGroupName(group: unknown): void {
     rejectValue('group ID', group, 'a non-empty string')
 }
 
-/** Validates the topics, and returns them by name. A topic in a list has one partition. */
+/** Validates the topics, and returns them by name. A topic in a list declares no layout. */
 export function checkTopics(topics: unknown = {}): Readonly<Record<string, TopicDeclaration>> {
   if (Array.isArray(topics)) {
     for (const name of topics) checkTopicName(name)
-    return Object.fromEntries(topics.map((name: string) => [name, 1]))
+    return Object.fromEntries(topics.map((name: string) => [name, {}]))
   }
   if (!isPlain(topics))
     rejectValue('topics', topics, "names such as ['orders'], or an object such as { orders: 3 }")
@@ -110,8 +110,8 @@ export function checkTopic(name: string, topic: unknown): TopicDeclaration {
     )
   }
   checkFields(`declaration of topic ${name}`, topic, ['partitions', 'config'])
-  const { partitions = 1, config = {} } = topic
-  checkInteger(`partition count of topic ${name}`, partitions, 1)
+  const { partitions, config = {} } = topic
+  if (partitions !== undefined) checkInteger(`partition count of topic ${name}`, partitions, 1)
   if (!isPlain(config))
     rejectValue(`config of topic ${name}`, config, 'an object of Kafka configuration keys')
   const values = Object.entries(config).map(([key, value]) => {
@@ -119,7 +119,10 @@ export function checkTopic(name: string, topic: unknown): TopicDeclaration {
       rejectValue(`value for ${key}`, value, 'a string, number or boolean')
     return [key, String(value)]
   })
-  return { partitions: partitions as number, config: Object.fromEntries(values) }
+  return {
+    ...(typeof partitions === 'number' && { partitions }),
+    config: Object.fromEntries(values),
+  }
 }
 
 export function checkRecord(record: unknown): RecordToSend {

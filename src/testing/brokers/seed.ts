@@ -1,13 +1,10 @@
-// The seed of a test fixture. It is read once, and written at the start and after each reset.
-import { systemClock } from '../../../base/clock.ts'
+// The seed of a test fixture, with its project's schemas. It is written at the start and after each
+// reset.
 import { type Logger, silentLogger } from '../../../base/logger.ts'
 import { systemRandom } from '../../../base/random.ts'
-import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { applySeed } from '../../addons/seed/apply.ts'
-import { loadSeed } from '../../addons/seed/load.ts'
 import type { Seed } from '../../addons/seed/seed.ts'
 import type { Client } from '../../client/client.ts'
-import { usageFailure } from '../../../base/start-failure.ts'
 import type { StartKafkaOptions } from '../arguments/start-options.ts'
 import type { StartedCluster } from './started.ts'
 
@@ -18,25 +15,6 @@ export class FixtureSeed {
   constructor(seed: Seed, log: Logger = silentLogger) {
     this.#seed = seed
     this.#log = log
-  }
-
-  /** Reads the folder of the `seed` option. Rejects with StartFailure. */
-  static async load(directory: string, options: StartKafkaOptions): Promise<FixtureSeed> {
-    const seed = await loadSeed({
-      fs: nodeFileSystem(),
-      directory,
-      clock: systemClock(),
-      // The fixture's log is silent by default.
-      warn: (message) => process.emitWarning(message, 'SamsaSeedWarning'),
-      brokerSetting: (name) => options.config?.[name],
-    })
-    if (seed.schemas.length > 0 && options.schemaRegistry === false) {
-      throw usageFailure(
-        'The seed contains schemas, which need a schema registry. Remove the option ' +
-          'schemaRegistry: false.',
-      )
-    }
-    return new FixtureSeed(seed, options.log)
   }
 
   /** Adds the schema registry and the users that the seed needs to the fixture's options. */

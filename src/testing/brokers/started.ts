@@ -6,6 +6,8 @@ import type { RunningBroker } from '../../broker/lifecycle/running.ts'
 import type { FixtureControls } from '../../broker/lifecycle/fixture-hooks.ts'
 import type { MetadataImage } from '../../broker/controller/image.ts'
 import type { Accept } from '../../net/shared-port.ts'
+import type { SeedTopic } from '../../addons/seed/seed.ts'
+import type { Inheritance } from '../../project/temporary.ts'
 import type { Access } from './access.ts'
 import type { TestEnvironment } from './environment.ts'
 import type { Nodes } from './nodes.ts'
@@ -26,6 +28,9 @@ export interface StartedCluster {
   readonly port: number
   readonly registry?: StartedRegistry | undefined
   readonly mqtt?: StartedMqtt | undefined
+  readonly restProxy?: StartedRestProxy | undefined
+  readonly project?: Inheritance | undefined
+  readonly projectTopics?: readonly SeedTopic[]
   readonly seed?: FixtureSeed | undefined
   /** Whether the seed has been applied already, so that only a reset needs to apply it. */
   readonly isSeeded?: boolean
@@ -33,6 +38,14 @@ export interface StartedCluster {
   readonly trace?: string | boolean
   /** Called once the fixture has stopped its brokers. */
   readonly onStopped?: () => void
+}
+
+export interface StartedRestProxy {
+  readonly url: string
+  readonly port: number
+  /** Takes over a connection that arrived at another cluster's REST proxy. */
+  readonly accept: Accept
+  stop(): Promise<void>
 }
 
 export interface StartedMqtt {

@@ -10,6 +10,10 @@ const USE_FIRST =
   'Every option except the topics starts a second broker. Pass these options to `samsa run` ' +
   "instead, or pass the fixture's bootstrap servers to the application."
 
+const RUN_IN_PROJECT =
+  'The test has a second broker, because it belongs to another samsa.yaml than `samsa run`. Start ' +
+  "that command in the test's project, or pass the fixture's bootstrap servers to the application."
+
 const cluster = object({
   name: text,
   bootstrapServers: text,
@@ -18,7 +22,26 @@ const cluster = object({
   mqttUrl,
 })
 
+const project = {
+  oneOf: [text, { type: 'boolean' }],
+  description:
+    "The folder of a samsa.yaml on the broker's machine, or false for none. Default: the " +
+    "first cluster's project",
+}
+
 export const clusterRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/project',
+    summary:
+      'Get the options of POST /clusters that give a test the nearest project. Without any, the ' +
+      'first cluster suits the test',
+    query: { folder: { ...text, description: "The absolute path of the test's folder" } },
+    response: object({ project }),
+    run: (_, { clusters, query }) => ({
+      project: clusters.projectOptionFor(textIn(query.get('folder') ?? undefined, 'folder')),
+    }),
+  },
   {
     method: 'POST',
     path: '/clusters',
@@ -27,6 +50,7 @@ export const clusterRoutes: readonly Route[] = [
       {
         name: text,
         topics: topicDeclarations,
+        project,
         seed: { ...text, description: "The path of a seed folder on the broker's machine" },
         brokers: count,
         config: { type: 'object', additionalProperties: text },
@@ -59,13 +83,14 @@ export const clusterRoutes: readonly Route[] = [
     run: async (first, { body, clusters, origin }) => {
       const known = ['topics', 'seed', 'brokers', 'config', 'users', 'tls', 'schemaRegistry']
       known.push('port', 'schemaRegistryPort', ...Object.keys(EMBEDDED_FIELDS))
-      known.push('mqtt', 'mqttRoutes', 'mqttPort')
+      known.push('project', 'mqtt', 'mqttRoutes', 'mqttPort')
       const { name, replacesFirst, ...given } = fields(body, ['name', 'replacesFirst', ...known])
       const { options, layout, ignoredConfig } = splitEmbeddedFields(given)
       const { kafka } = await clusters.start(textIn(name, 'name'), options, layout)
       if (replacesFirst === true) {
         const usedTopics = async (sinceMs: number) => usedTopicsOf(first, sinceMs)
-        fixtureOf(kafka).cluster.running().instruments.runBroker = { usedTopics, advice: USE_FIRST }
+        const advice = typeof options.project === 'string' ? RUN_IN_PROJECT : USE_FIRST
+        fixtureOf(kafka).cluster.running().instruments.runBroker = { usedTopics, advice }
       }
       const ignored = ignoredConfig.length > 0 && { ignoredConfig }
       return { ...clusterJson(origin, textIn(name, 'name'), kafka), ...ignored }

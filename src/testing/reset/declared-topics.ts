@@ -1,15 +1,24 @@
-// The declared topics, which a reset restores: those of the `topics` option, and those declared
-// later.
+// The declared topics, which a reset restores. In increasing precedence, they are those of the
+// project, those of the `topics` option, and those declared later. A seed restores its own topics.
+import { ownValue } from '../../../base/own-value.ts'
 import { type MetadataImage, RESOURCE_TOPIC } from '../../broker/controller/image.ts'
 import type { TopicLayout } from '../../broker/controller/restore.ts'
 import { checkTopic } from '../arguments/arguments.ts'
+import type { StartedCluster } from '../brokers/started.ts'
 import type { TopicDeclaration } from '../arguments/start-options.ts'
 
 export type TopicDeclarations = Readonly<Record<string, TopicDeclaration>>
 
+export interface TopicSettings {
+  readonly partitions: number
+  readonly config: Readonly<Record<string, string>>
+}
+
 export class DeclaredTopics {
   readonly #declaredAtStart: TopicDeclarations
   #declaredLater: TopicDeclarations = {}
+  #ofProject: Readonly<Record<string, TopicSettings>> = {}
+  #seeded: ReadonlySet<string> = new Set()
   /** The layout of each topic at the time that it first matched its declaration. */
   #layouts = new Map<string, TopicLayout>()
 
@@ -17,9 +26,36 @@ export class DeclaredTopics {
     this.#declaredAtStart = atStart
   }
 
-  /** Returns all declarations. A later one overrides the one given at the start. */
+  /** Takes the project's topics and the seed's from the brokers that have just started. */
+  attach({ projectTopics = [], seed }: Pick<StartedCluster, 'projectTopics' | 'seed'>): void {
+    this.#ofProject = Object.fromEntries(
+      projectTopics.map(({ name, partitions, config }) => [
+        name,
+        { partitions, config: Object.fromEntries(config) },
+      ]),
+    )
+    this.#seeded = new Set(seed?.topics)
+  }
+
+  /** Returns the declarations in their long form, except those of the seed's topics. */
   all(): TopicDeclarations {
-    return { ...this.#declaredAtStart, ...this.#declaredLater }
+    const all = { ...this.#ofProject, ...this.#declaredAtStart, ...this.#declaredLater }
+    const unseeded = Object.entries(all).filter(([name]) => !this.#seeded.has(name))
+    return Object.fromEntries(unseeded.map(([name, topic]) => [name, this.completed(name, topic)]))
+  }
+
+  /** Whether the test itself has declared the topic. */
+  isOwn(name: string): boolean {
+    return Object.hasOwn(this.#declaredAtStart, name) || Object.hasOwn(this.#declaredLater, name)
+  }
+
+  isOfProject(name: string): boolean {
+    return Object.hasOwn(this.#ofProject, name)
+  }
+
+  /** Fills in what a declaration leaves out, from the project's layout of the topic. */
+  completed(name: string, declaration: TopicDeclaration): TopicSettings {
+    return settingsOfTopic(name, declaration, ownValue(this.#ofProject, name))
   }
 
   /** A reset recreates the declared topics that have no layout. */
@@ -73,7 +109,7 @@ export function layoutsOf(
   return new Map(existing.map((name) => [name, layoutOf(image, name)!]))
 }
 
-function layoutOf(image: MetadataImage, name: string): TopicLayout | undefined {
+export function layoutOf(image: MetadataImage, name: string): TopicLayout | undefined {
   const replicas = image.topicsByName.get(name)?.partitions.map((one) => one.replicas)
   return replicas && { replicas, config: image.config(RESOURCE_TOPIC, name) }
 }
@@ -82,8 +118,12 @@ function layoutOf(image: MetadataImage, name: string): TopicLayout | undefined {
 export function settingsOfTopic(
   name: string,
   declaration: TopicDeclaration,
-): { readonly partitions: number; readonly config: Readonly<Record<string, string>> } {
+  defaults: TopicSettings = { partitions: 1, config: {} },
+): TopicSettings {
   const topic = checkTopic(name, declaration)
-  const { partitions = 1, config = {} } = typeof topic === 'number' ? { partitions: topic } : topic
-  return { partitions, config }
+  const { partitions, config } = typeof topic === 'number' ? { partitions: topic } : topic
+  return {
+    partitions: partitions ?? defaults.partitions,
+    config: { ...defaults.config, ...config },
+  }
 }

@@ -91,13 +91,17 @@ export async function restoreMetadata(
 
 /** Rejects with KafkaError if a topic cannot be created. */
 export async function createTopics(
+  { projectTopics = [], nodes }: StartedCluster,
   client: Client,
   topics: TopicDeclarations,
   { mayExist = false } = {},
 ): Promise<void> {
+  const replicas = new Map(projectTopics.map((topic) => [topic.name, topic.replicationFactor]))
+  const brokers = nodes?.running().length ?? 1
   const requested = Object.entries(topics).map(([name, given]) => {
     const { partitions, config } = settingsOfTopic(name, given)
-    return { name, numPartitions: partitions, configs: configsOf(config) }
+    const replicationFactor = Math.min(replicas.get(name) ?? -1, brokers)
+    return { name, numPartitions: partitions, replicationFactor, configs: configsOf(config) }
   })
   await ensureTopics(client, requested, { mayExist })
 }

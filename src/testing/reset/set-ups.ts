@@ -48,8 +48,8 @@ export class SetUps {
   end(snapshot: Snapshot): void {
     const { settings, disruptions } = snapshot
     // A topic without a layout has yet to be recreated as it is declared.
-    const applied = Object.entries(this.#topics.all()).filter(
-      ([name]) => this.#topics.layouts.has(name) || this.#started.seed?.declares(name) === true,
+    const applied = Object.entries(this.#topics.all()).filter(([name]) =>
+      this.#topics.layouts.has(name),
     )
     const left = this.#scopes.needsState ? snapshot : { settings, disruptions }
     this.#scopes.endSetUp(left, Object.fromEntries(applied))

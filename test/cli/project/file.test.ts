@@ -7,14 +7,11 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
-import { withProjectFlags } from '../../../src/cli/run/project-flags.ts'
-import { parseArguments } from '../../../src/cli/shared/arguments.ts'
 import { readProjectFile } from '../../../src/project/file.ts'
 import { rejectEscapingLinks } from '../../../src/project/limits.ts'
-import { TEST_BROKER_OPTIONS } from '../../../src/cli/shared/test-broker-options.ts'
 import { settingsOf } from '../../../src/cli/start/launch.ts'
 import { planStart } from '../../../src/cli/start/plan.ts'
-import { brokerKeyNames } from '../../../src/config/keys/index.ts'
+import { brokerKey, brokerKeyNames } from '../../../src/config/keys/index.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { skipWithout } from '../../support/platform.ts'
@@ -178,25 +175,6 @@ describe('the precedence', () => {
     await runCommand(context, ['config'])
     expect(context.printed.out).toContain('\nnum.partitions=2  # file\n')
   })
-
-  test('samsa run takes the settings, the seed and the services, but no port or directory', async () => {
-    const text = FULL.replace('set:\n', 'set:\n  listeners: PLAINTEXT://localhost:1\n')
-    const declaration = { name: 'run', summary: '', operands: [], options: TEST_BROKER_OPTIONS }
-    const { options } = parseArguments(declaration, ['--set=num.partitions=5'])
-    expect(await withProjectFlags(project(text), options)).toEqual({
-      ...options,
-      set: [
-        'samsa.like=3.9',
-        'num.partitions=3',
-        'log.cleanup.policy=compact,delete',
-        'num.partitions=5',
-      ],
-      seed: './seed',
-      'schema-registry': true,
-      mqtt: true,
-      route: ['a/# => a', 'b/# => b'],
-    })
-  })
 })
 
 describe('a cloned file', () => {
@@ -212,6 +190,9 @@ describe('a cloned file', () => {
     "set: {listeners: 'PLAINTEXT://:9092'}",
     "set: {listeners: 'A://localhost:1,B://[::]:2'}",
     "override: {listeners: 'PLAINTEXT://localhost.example.com:1'}",
+    "set: {advertised.listeners: 'PLAINTEXT://kafka.invalid:9092'}",
+    "{mqtt-port: 0, mqtt-origin: 'https://site.invalid'}",
+    "{mqtt-port: 0, mqtt-origin: ['http://localhost:3000', '*']}",
     'set: {log.dirs: /tmp/other}',
     'set: {samsa.container: true}',
     'set: {listener.name.a.ssl.keystore.location: /etc/key.pem}',
@@ -227,6 +208,24 @@ describe('a cloned file', () => {
     expect((await plan(text)).config.get('ssl.keystore.location')).toBe('./tls/key.pem')
     const { config } = await plan(text, ['--set=listeners=PLAINTEXT://:2'])
     expect(config.listeners).toMatchObject([{ host: '', port: 2 }])
+  })
+
+  test('can advertise loopback, and allow its origins', async () => {
+    const advertised = "set: {advertised.listeners: 'PLAINTEXT://127.0.0.1:9092'}"
+    const { options } = await plan(
+      `${advertised}\nmqtt-port: 0\nmqtt-origin: http://localhost:3000`,
+    )
+    expect(options['mqtt-origin']).toEqual(['http://localhost:3000'])
+  })
+
+  test('has a declared limit for each key that is named like a path or an address', () => {
+    const isNamedSo = /(^|\.)(location|file|path|dirs?|url|listeners|servers|voters|host)$/
+    const unlimited = brokerKeyNames().filter((name) => {
+      const { used, holds, notInFile } = brokerKey(name)!
+      return used && isNamedSo.test(name) && holds === undefined && notInFile === undefined
+    })
+    // These only refer to directories and addresses that the broker already has.
+    expect(unlimited).toEqual(['cordoned.log.dirs', 'samsa.container.host'])
   })
 
   test('opens no other address or directory with any key', async () => {

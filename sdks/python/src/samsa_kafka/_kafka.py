@@ -47,6 +47,7 @@ __tracebackhide__ = True
 def start_kafka(
     *,
     topics: Topics | None = None,
+    project: bool | str | os.PathLike[str] | None = None,
     seed: str | os.PathLike[str] | None = None,
     brokers: int | None = None,
     config: Config | None = None,
@@ -68,12 +69,14 @@ def start_kafka(
 
     Args:
         topics: The topics that exist after each reset, such as `["orders"]` or `{"orders": 3}`.
+        project: The folder whose samsa.yaml gives the broker its settings, topics and schemas, or
+            False for none (default: the nearest project).
         seed: A seed folder, which is loaded now and after each reset.
         brokers: The number of brokers, from 1 to 7 (default: 1).
         config: Broker configuration keys, such as `{"auto.create.topics.enable": False}`.
         users: SASL users and their passwords (default: no authentication).
         tls: Whether clients must use TLS (default: no).
-        schema_registry: Whether to start a schema registry (default: if the seed has schemas).
+        schema_registry: Whether to start a schema registry (default: if there are schemas).
         port: The port on localhost. Further brokers take the next ports (default: free ports).
         schema_registry_port: Starts a schema registry on this port (default: a free port).
         mqtt: Whether to open an MQTT port (default: only with mqtt_routes or mqtt_port).
@@ -83,6 +86,7 @@ def start_kafka(
     """
     given = {
         "topics": topics,
+        "project": project,
         "seed": seed,
         "brokers": brokers,
         "config": config,
@@ -96,7 +100,7 @@ def start_kafka(
         "mqtt_port": mqtt_port,
         "trace": trace,
     }
-    return Kafka(open_lease(parse_options(given, Path())))
+    return Kafka(open_lease(parse_options(given, Path()), Path()))
 
 
 class Kafka:
@@ -145,10 +149,15 @@ class Kafka:
         settings = self._lease.call("GET", "/client-settings", query=query)
         return ClientSettings(librdkafka=settings["librdkafka"], java=settings["java"])
 
-    def create_topic(self, name: str, partitions: int = 1, *, config: Config | None = None) -> None:
-        """Creates a topic, which the next reset deletes."""
+    def create_topic(
+        self, name: str, partitions: int | None = None, *, config: Config | None = None
+    ) -> None:
+        """Creates a topic, with one partition by default. The next reset deletes it.
+
+        A topic that the project has declared with the same layout is accepted, and stays.
+        """
         body = {"name": name, "partitions": partitions, "config": config_to_json(config or {})}
-        self._lease.call("POST", "/topics", body)
+        self._lease.call("POST", "/topics", without_none(body))
 
     def declare_topics(self, topics: Topics, *, keep_records: bool = False) -> None:
         """Creates topics that a reset empties instead of deleting, like the `topics` option.

@@ -13,7 +13,7 @@ type Config = Mapping[str, str | int | float | bool]
 
 
 class Topic(TypedDict, total=False):
-    """The settings of a topic. `partitions` defaults to 1."""
+    """The settings of a topic. The defaults are the project's, or else one partition."""
 
     partitions: int
     config: Config
@@ -24,6 +24,7 @@ type Topics = Mapping[str, int | Topic] | Iterable[str]
 
 OPTION_NAMES = (
     "topics",
+    "project",
     "seed",
     "brokers",
     "config",
@@ -77,6 +78,8 @@ def parse_options(given: Mapping[str, object], directory: Path) -> Options:
             continue
         if name == "topics":
             topics = topics_to_json(value)
+        elif name == "project":
+            cluster[name] = _project_choice(value, directory)
         elif name == "seed":
             if not isinstance(value, str | os.PathLike):
                 raise TypeError(f"Invalid seed: expected the path of a folder, got {value!r}.")
@@ -101,6 +104,14 @@ def parse_options(given: Mapping[str, object], directory: Path) -> Options:
     return Options(topics, {name: value for name, value in cluster.items() if value != {}}, trace)
 
 
+def _project_choice(project: object, directory: Path) -> str | bool:
+    if not isinstance(project, bool | str | os.PathLike):
+        raise TypeError(
+            f"Invalid project: expected the path of a folder or False, got {project!r}."
+        )
+    return project if isinstance(project, bool) else str((directory / project).resolve())
+
+
 def _trace_folder(trace: object, directory: Path) -> str:
     if not isinstance(trace, bool | str | os.PathLike):
         raise TypeError(f"Invalid trace: expected the path of a folder or a bool, got {trace!r}.")
@@ -115,7 +126,8 @@ def topics_to_json(topics: object) -> dict[str, object]:
             'Invalid topics: expected names such as ["orders"], or a mapping such as '
             f'{{"orders": 3}}, got {topics!r}.'
         )
-    entries = topics.items() if isinstance(topics, Mapping) else ((name, 1) for name in topics)
+    bare: Topic = {}
+    entries = topics.items() if isinstance(topics, Mapping) else ((name, bare) for name in topics)
     return {
         _expect("topic name", name, str, "a string"): _topic_to_json(name, topic)
         for name, topic in entries
@@ -148,12 +160,11 @@ def _topic_to_json(name: str, topic: object) -> object:
                 f"Unknown setting {key} of topic {name}: expected partitions or config. In TOML, "
                 "put quotes around a name with dots."
             )
-    return {
-        "partitions": _expect(
-            f"partitions of {name}", topic.get("partitions", 1), int, "an integer"
-        ),
-        "config": config_to_json(topic.get("config", {})),
-    }
+    settings: dict[str, object] = {"config": config_to_json(topic.get("config", {}))}
+    if "partitions" in topic:
+        count = topic["partitions"]
+        settings["partitions"] = _expect(f"partitions of {name}", count, int, "an integer")
+    return settings
 
 
 def _routes_to_json(routes: object) -> list[str]:

@@ -21,8 +21,8 @@ MAX_ERROR_BYTES = 8192
 class BrokerProcess:
     """The broker exits when its standard input closes, so it cannot outlive this process."""
 
-    def __init__(self) -> None:
-        command = [*samsa_command(), "embed"]
+    def __init__(self, reads_project: bool) -> None:
+        command = [*samsa_command(), "embed", *([] if reads_project else ["--no-project"])]
         self.control_url = ""
         # Unlike a pipe, a file needs no thread that keeps it from filling up.
         self._errors = tempfile.TemporaryFile("a+b", buffering=0)  # noqa: SIM115

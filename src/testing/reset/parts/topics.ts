@@ -143,14 +143,14 @@ export class TopicsPart implements Part {
     if (leaderEpochs.size > 0) await restoreMetadata(this.#started, { leaderEpochs })
   }
 
-  /** Creates the declared topics that are missing, unless the seed creates them. */
+  /** Creates the declared topics that are missing. */
   async #createDeclared(): Promise<void> {
-    const { seed, nodes } = this.#started
+    const { nodes } = this.#started
     const missing = Object.entries(this.#declared.all()).filter(
-      ([name]) => !seed?.declares(name) && !imageOf(this.#started).topicsByName.has(name),
+      ([name]) => !imageOf(this.#started).topicsByName.has(name),
     )
     if (missing.length === 0) return
-    await createTopics(this.#client(), Object.fromEntries(missing))
+    await createTopics(this.#started, this.#client(), Object.fromEntries(missing))
     await nodes?.syncMetadata()
     this.#declared.updateLayouts(imageOf(this.#started))
   }
@@ -166,13 +166,11 @@ export class TopicsPart implements Part {
 
   #layouts(state: SavedState | undefined): Layouts {
     if (hasOtherNodes(this.#started)) return new Map()
-    const declared = [...this.#declared.layouts]
-    const unseeded = declared.filter(([name]) => !this.#started.seed?.declares(name))
     const saved = state && Array.from(state.topics, ([name, { layout }]) => [name, layout] as const)
     return new Map([
       ...streamsLayoutsOf(this.#started),
       ...this.#mqttLayouts,
-      ...unseeded,
+      ...this.#declared.layouts,
       ...(saved ?? this.#seedLayouts),
     ])
   }

@@ -24,7 +24,16 @@ final class AnnotationOptions {
         .mqttRoutes(all(annotation.mqttRoutes(), resolve).toArray(String[]::new))
         .mqttPort(annotation.mqttPort())
         .tls(annotation.tls())
-        .schemaRegistry(annotation.schemaRegistry());
+        .project(annotation.project());
+    for (boolean isEnabled : annotation.schemaRegistry()) {
+      builder.schemaRegistry(isEnabled);
+    }
+    if (!annotation.projectFolder().isEmpty()) {
+      if (!annotation.project()) {
+        throw invalid("projectFolder", annotation.projectFolder(), "none with project = false");
+      }
+      builder.project(Path.of(resolve.apply(annotation.projectFolder())));
+    }
     addTopics(builder, all(annotation.topics(), resolve), all(annotation.topicConfig(), resolve));
     for (String setting : all(annotation.config(), resolve)) {
       String[] parts = setting.split("=", 2);
@@ -71,10 +80,12 @@ final class AnnotationOptions {
         throw invalid("topics", topic, "NAME or NAME:PARTITIONS, such as orders:3");
       }
       String[] parts = topic.split(":");
-      if (partitions.put(parts[0], parts.length == 1 ? 1 : Integer.parseInt(parts[1])) != null) {
+      if (configs.put(parts[0], new LinkedHashMap<>()) != null) {
         throw invalid("topics", topic, "each topic only once");
       }
-      configs.put(parts[0], new LinkedHashMap<>());
+      if (parts.length > 1) {
+        partitions.put(parts[0], Integer.parseInt(parts[1]));
+      }
     }
     for (String setting : topicConfig) {
       if (!setting.matches("(?s)[^:=]+:[^:=]+=.*")) {
@@ -86,7 +97,7 @@ final class AnnotationOptions {
       }
       configs.get(parts[0]).put(parts[1], parts[2]);
     }
-    partitions.forEach((name, count) -> builder.topic(name, count, configs.get(name)));
+    configs.forEach((name, config) -> builder.declare(name, partitions.get(name), config));
   }
 
   private static IllegalArgumentException invalid(String attribute, String value, String expected) {

@@ -43,9 +43,12 @@ final class BrokerProcess {
   }
 
   /** Starts the broker from the class path, and returns when clients can connect. */
-  static BrokerProcess start(Map<String, String> environment) {
+  static BrokerProcess start(Map<String, String> environment, boolean readsProject) {
     List<String> command = new ArrayList<>(BundledRuntime.of(environment).command());
     command.add("embed");
+    if (!readsProject) {
+      command.add("--no-project");
+    }
     return start(command, environment, START_TIMEOUT);
   }
 

@@ -1,5 +1,6 @@
 package dev.samsa.kafka;
 
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +35,9 @@ final class FixtureSource {
    * Opens a fixture. The options are fields of POST /clusters. With {@code startsSetUp}, what
    * follows is the set-up of the fixture's scope.
    */
-  TestKafka open(Map<String, Object> topics, Map<String, Object> options, boolean startsSetUp) {
-    Host current = host();
+  TestKafka open(Map<String, Object> topics, Map<String, Object> given, boolean startsSetUp) {
+    Host current = host(!given.containsKey("project"));
+    Map<String, Object> options = withProject(current.control(), given);
     // Several JVMs may share the control port.
     String name = "java-" + ProcessHandle.current().pid() + "-"
         + Long.toHexString(ThreadLocalRandom.current().nextLong());
@@ -55,6 +57,17 @@ final class FixtureSource {
       kafka.control().post("/scopes", step);
     }
     return kafka;
+  }
+
+  /** Names the project of the working directory, unless the clusters have it by default. */
+  private static Map<String, Object> withProject(ControlPort control, Map<String, Object> options) {
+    if (options.containsKey("project")) {
+      return options;
+    }
+    String folder = ControlPort.encode(Path.of("").toAbsolutePath().toString());
+    Map<String, Object> all = new LinkedHashMap<>(options);
+    all.putAll(control.get("/project?folder=" + folder).asMap());
+    return all;
   }
 
   private synchronized boolean isExternal() {
@@ -112,17 +125,17 @@ final class FixtureSource {
     return new TestKafka(control.below(path), name, () -> control.delete(path));
   }
 
-  private synchronized Host host() {
+  private synchronized Host host(boolean readsProject) {
     if (host == null || process != null && !process.isAlive()) {
-      host = new Host(connect(), new AtomicBoolean());
+      host = new Host(connect(readsProject), new AtomicBoolean());
     }
     return host;
   }
 
-  private ControlPort connect() {
+  private ControlPort connect(boolean readsProject) {
     String url = environment.getOrDefault("SAMSA_CONTROL_URL", "");
     if (url.isEmpty()) {
-      process = BrokerProcess.start(environment);
+      process = BrokerProcess.start(environment, readsProject);
       return new ControlPort(process.controlUrl(), null, process::describeFailure);
     }
     if (!url.matches("https?://\\S+")) {

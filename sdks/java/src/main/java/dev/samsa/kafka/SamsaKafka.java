@@ -36,11 +36,20 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target(ElementType.TYPE)
 @ExtendWith(SamsaExtension.class)
 public @interface SamsaKafka {
-  /** The topics, each as NAME or NAME:PARTITIONS. A reset empties them and keeps them. */
+  /**
+   * The topics, each as NAME or NAME:PARTITIONS. A name alone has the project's layout, or else one
+   * partition. A reset empties them and keeps them.
+   */
   String[] topics() default {};
 
   /** Configuration for the topics, each as TOPIC:KEY=VALUE: "prices:cleanup.policy=compact". */
   String[] topicConfig() default {};
+
+  /** Whether the broker has the settings, topics and schemas of the nearest samsa.yaml. */
+  boolean project() default true;
+
+  /** The folder of another samsa.yaml, relative to the working directory. */
+  String projectFolder() default "";
 
   /** The number of brokers, from 1 to 7. */
   int brokers() default 1;
@@ -57,8 +66,11 @@ public @interface SamsaKafka {
   /** Whether clients must connect over TLS. */
   boolean tls() default false;
 
-  /** Whether to start a schema registry. A seed with schemas also starts one. */
-  boolean schemaRegistry() default false;
+  /**
+   * Whether to start a schema registry: true, or false, which leaves out the project's schemas. By
+   * default, one starts if the project or the seed has schemas.
+   */
+  boolean[] schemaRegistry() default {};
 
   /** Starts a schema registry on this port of localhost, unless it is 0. */
   int schemaRegistryPort() default 0;

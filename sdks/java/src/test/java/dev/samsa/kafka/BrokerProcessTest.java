@@ -110,7 +110,7 @@ class BrokerProcessTest {
     Map<String, String> environment = Checks.environment();
     environment.put("SAMSA_NODE", directory.resolve("missing").toString());
     Checks.assertFails(
-        SamsaException.class, "Set SAMSA_NODE", () -> BrokerProcess.start(environment));
+        SamsaException.class, "Set SAMSA_NODE", () -> BrokerProcess.start(environment, true));
   }
 
   @Test

@@ -49,7 +49,7 @@ class TestKafkaTest {
 
   @BeforeAll
   static void startBroker() throws IOException {
-    broker = BrokerProcess.start(Checks.environment());
+    broker = BrokerProcess.start(Checks.environment(), true);
     proxy = new RecordingProxy(broker.controlUrl());
     source = new FixtureSource(
         Map.of("SAMSA_CONTROL_URL", proxy.url(), "SAMSA_TOKEN", RecordingProxy.TOKEN));

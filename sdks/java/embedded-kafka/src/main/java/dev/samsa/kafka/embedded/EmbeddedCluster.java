@@ -104,6 +104,7 @@ final class EmbeddedCluster {
   private static TestKafka.Builder builderOf(SpringBroker spring, ClusterSettings settings) {
     int count = spring.ports().length;
     TestKafka.Builder builder = TestKafka.builder()
+        .project(false)
         .clusterOption("ports", settings.ports())
         .clusterOption("firstBrokerId", settings.firstBrokerId())
         .clusterOption("ignoreUnknownConfig", true)

@@ -1,0 +1,4 @@
+port: 0
+no-console: true
+set:
+  num.partitions: 4
