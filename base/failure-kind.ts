@@ -1,6 +1,5 @@
 // Marks the few StartFailures that other code has to recognize, so that their messages can be
-// reworded. A kind stays in the process that failed. Other processes receive a message and an exit
-// code.
+// reworded. A child process also reports the kind to the process that launched it.
 import { type FailureKind, StartFailure } from './start-failure.ts'
 
 /** Marks the failure and returns it. */

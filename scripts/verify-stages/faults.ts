@@ -104,6 +104,13 @@ export const FAULTS: readonly Stage[] = [
     needs: JAVA,
   },
   {
+    name: 'starts',
+    covers: "runs sixteen 'samsa start --detach' at once, and expects one broker",
+    command: tsx('test/e2e/concurrent-starts/main.ts 20'),
+    short: tsx('test/e2e/concurrent-starts/main.ts 3'),
+    sources: ['src/cli/background/'],
+  },
+  {
     name: 'disturbances',
     covers: `runs Samsa's commands and add-ons while Apache Kafka ${KAFKA_RELEASE} and 3.9 fail or change`,
     command: interop('disturbances'),

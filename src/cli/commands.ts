@@ -337,10 +337,15 @@ export async function runCommand(
     const isTutorial = words[0] === 'start' && context.environment[LAYOUT_VARIABLE]
     const hint = isTutorial ? copiedConfigHint(error) : ''
     log(errorText(context, error.message) + hint)
-    if (codeOf(error.cause) === 'EADDRINUSE') {
-      log(await (await import('./shared/port-holder.ts')).portHolderLine(context, error))
-    }
-    return error.exitCode
+    const takenPort =
+      codeOf(error.cause) === 'EADDRINUSE'
+        ? await (await import('./shared/port-holder.ts')).takenPortOf(context, error)
+        : undefined
+    if (takenPort?.holder !== undefined)
+      log(`Port ${takenPort.port} is held by ${takenPort.holder}.\n`)
+    const { message, exitCode, kind } = error
+    context.tellLauncher?.({ failure: { message, exitCode, kind, takenPort } })
+    return exitCode
   }
 }
 

@@ -25,6 +25,7 @@ import {
   outliveTerminal,
   print,
   printError,
+  reportCrashes,
   restoreTerminalAtExit,
   stopSignal,
   waitForFlush,
@@ -36,6 +37,7 @@ export async function main(): Promise<void> {
   watchOutput()
   keepTerminalSettings()
   outliveTerminal()
+  reportCrashes()
   // A command that retries or stops may wait only for a Clock alarm. Node would exit with code 0.
   process.exitCode = await keepProcessAlive(() =>
     runCommand(contextOfProcess(), process.argv.slice(2)),

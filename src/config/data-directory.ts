@@ -35,13 +35,17 @@ export async function claimDataDirectory(
     // `rm -rf DIR/*` leaves the hidden clean-shutdown marker behind, which would wrongly tell the
     // controller that no data was lost.
     if (fs.stat(join(directory, META_PROPERTIES)) === undefined) removeCleanShutdown(fs, directory)
-    const inUse =
-      `The data directory ${directory} is in use by another broker. Stop that broker, or ` +
-      'choose another directory with --data-dir. A second broker also needs its own port.'
-    return await lockOrFail(fs, directory, inUse, warn)
+    return await lockOrFail(fs, directory, inUseFailure(directory).message, warn)
   } catch (error) {
     throw directoryFailure(directory, error)
   }
+}
+
+export function inUseFailure(directory: string): StartFailure {
+  const message =
+    `The data directory ${directory} is in use by another broker. Stop that broker, or ` +
+    'choose another directory with --data-dir. A second broker also needs its own port.'
+  return withKind({ name: 'directory-in-use' }, new StartFailure(message))
 }
 
 /** Creates the directory unless it exists, and returns whether it is new. */

@@ -2,9 +2,9 @@
 // directory, because Apache Kafka rejects a subdirectory that is not a partition.
 
 export const CONTROL_SOCKET = '.samsa-control'
-/** The address at which a background broker has last listened. It is empty if no data is left. */
+/** Releases up to 0.12.0 kept the record's `lastAddress` in this file, which may be empty. */
 export const LAST_ADDRESS = '.samsa-address'
-/** The broker's last ports and, while it runs, its addresses, as JSON. */
+/** Says where the broker is or was, as JSON. */
 export const BROKER_RECORD = '.samsa-broker'
 export const BROKER_LOG = 'samsa.log'
 /** The older entries of samsa.log, which are moved here when it is rotated. */

@@ -84,7 +84,10 @@ test("a command fails if the project's foreground broker is not at the default a
     return [await runCommand(context, ['topics', 'delete', 't']), context.printed.error]
   }
   expect(await deleteWith('other')).toEqual([1, expect.stringContaining('is not the one')])
-  expect(await deleteWith(clusterId!)).toEqual([0, ''])
+  expect(await deleteWith(clusterId!)).toEqual([
+    0,
+    expect.stringMatching(/^Using the broker at.*\n$/),
+  ])
 })
 
 /** Returns a context in which every address leads to this broker. */

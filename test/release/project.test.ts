@@ -1,5 +1,5 @@
 // A reset keeps the IDs in a project's data that a release wrote (see write-project.ts).
-import { cpSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { eraseData } from '../../src/cli/start/erase.ts'
 import { planStart } from '../../src/cli/start/plan.ts'
@@ -32,6 +32,16 @@ describe.each(releasesWith('project'))('%s', (commit) => {
     const resolved = await call('GET', `/schemas/ids/${written.pay}?format=resolved`)
     expect(resolved.schema).toContain(recordSchema('Money'))
     expect(await register('other', recordSchema('Money'))).toBe(written.money)
+  })
+
+  test('commands do not take another broker for the stopped one', async (context) => {
+    skipWithout(context, 'signals')
+    const { root, run, ok } = await repository()
+    cpSync(recordedPath(commit, 'project/samsa-data'), `${root}/samsa-data`, { recursive: true })
+    const { port } = JSON.parse(readFileSync(`${root}/samsa-data/.samsa-broker`, 'utf8')).ports
+    expect((await run('topics')).error).toContain(`is stopped. It listened at localhost:${port}`)
+    await ok('start --detach --port 0 --no-console')
+    expect(existsSync(`${root}/samsa-data/.samsa-address`)).toBe(false)
   })
 
   test('a reset that is killed at any step loses no ID when it is repeated', async () => {

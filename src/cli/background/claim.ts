@@ -1,11 +1,17 @@
 // Opens the control socket in a broker's directory. Only one broker can have it.
+import { kindOf, withKind } from '../../../base/failure-kind.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { CONTROL_SOCKET } from '../../../storage/directory/background-files.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
 import { claimDataDirectory } from '../../config/data-directory.ts'
-import type { ControlServer } from '../process/control-channel.ts'
+import {
+  ControlHangUp,
+  type ControlServer,
+  ControlTimeout,
+  mayBeListening,
+} from '../process/control-channel.ts'
 import {
   brokerChannel,
   type BrokerStatus,
@@ -23,13 +29,13 @@ export interface Claimant {
   readonly isDeclared: boolean
 }
 
-/**
- * Without samsa.yaml, a broker in the foreground and in memory can run beside another in the same
- * folder. The other one has more need of the socket, unless it is of the same kind.
- */
+/** Without samsa.yaml, such a broker can run beside another in the same folder. */
+export function isScratch(broker: Pick<BrokerStatus, 'inMemory' | 'isForeground'>): boolean {
+  return broker.inMemory && broker.isForeground === true
+}
+
+/** Any other broker has more need of the socket than a scratch broker. */
 export function outranks(claimant: Omit<Claimant, 'directory'>, holder: BrokerStatus): boolean {
-  const isScratch = (broker: Pick<BrokerStatus, 'inMemory' | 'isForeground'>): boolean =>
-    broker.inMemory && broker.isForeground === true
   return !claimant.isDeclared && isScratch(holder) && !isScratch(claimant)
 }
 
@@ -41,12 +47,23 @@ export async function claimSocket(
 ): Promise<ControlServer> {
   const { directory } = claimant
   const advice = 'Another broker is already starting in this data directory.'
-  const listen = () => serveRequests!(brokerChannel(directory), handle, advice)
+  // With --data-dir, the broker would no longer be the project's.
+  const remedy = claimant.isDeclared
+    ? "run 'samsa start' in the foreground, or move the project to a local disk"
+    : undefined
+  const listen = () =>
+    serveRequests!(brokerChannel(directory), handle, advice, remedy).catch((error: unknown) => {
+      const isInUse = error instanceof StartFailure && codeOf(error.cause) === 'EADDRINUSE'
+      throw isInUse ? withKind({ name: 'control-socket-taken' }, error) : error
+    })
   try {
     return await listen()
   } catch (error) {
     if (!isTaken(error)) throw error
-    const holder = await requestStatus(directory)
+    const holder = await requestStatus(directory).catch((failure: unknown) => {
+      // The holder is busy, or about to exit.
+      throw failure instanceof ControlTimeout || failure instanceof ControlHangUp ? error : failure
+    })
     if (holder !== undefined && !outranks(claimant, holder)) throw error
     if (holder !== undefined) return requestRelease(directory).then(listen)
   }
@@ -54,7 +71,7 @@ export async function claimSocket(
   // other's new socket.
   const lock = await claimDataDirectory(fs, directory)
   try {
-    if ((await requestStatus(directory)) === undefined)
+    if (!(await mayBeListening(brokerChannel(directory))))
       removeFile(fs, join(directory, CONTROL_SOCKET))
     return await listen()
   } finally {
@@ -63,5 +80,5 @@ export async function claimSocket(
 }
 
 export function isTaken(error: unknown): boolean {
-  return error instanceof StartFailure && codeOf(error.cause) === 'EADDRINUSE'
+  return kindOf(error)?.name === 'control-socket-taken'
 }

@@ -1,13 +1,11 @@
 // A broker is identified by its data directory, which holds its control socket and, in the
 // background, its log. With --memory, no topics or metadata are stored there.
 import { isSamePath, join } from '../../../storage/fs/path.ts'
-import { logDirectoryIn } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Advice } from '../shared/alias.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
-import { projectDirectory } from '../shared/project-folder.ts'
-import { declaredFolder } from '../../project/folder.ts'
+import { findProject, projectDirectory } from '../shared/project-folder.ts'
 
 export const DIRECTORY_OPTION = {
   'data-dir': {
@@ -24,12 +22,15 @@ export const BY_ADDRESS: Advice = {
 }
 
 /**
- * Returns the directory of --data-dir, or else that of the project. Throws
+ * Returns the directory of --data-dir, or else that of the project. Rejects with
  * StartFailure if it holds a cluster.
  */
-export function selectedDirectory(context: CommandContext, option: string | undefined): string {
+export async function selectedDirectory(
+  context: CommandContext,
+  option: string | undefined,
+): Promise<string> {
   if (option === '') throw usageFailure("Invalid value '' for --data-dir: expected a directory.")
-  const directory = option ?? projectDirectory(context)
+  const directory = option ?? (await findProject(context)).directory
   if (context.fs.stat(directory)?.kind === 'file') {
     throw new StartFailure(`${directory} is a file. Pass a data directory with --data-dir.`)
   }
@@ -47,14 +48,7 @@ export async function isInUse({ fs }: CommandContext, directory: string): Promis
 
 /** Returns a command line, such as `samsa stop`, with the option that selects this directory. */
 export function commandFor(context: CommandContext, name: string, directory: string): string {
-  const option = isDefault(context, directory) ? '' : ` --data-dir ${shellWord(directory)}`
+  const isDefault = isSamePath(directory, projectDirectory(context))
+  const option = isDefault ? '' : ` --data-dir ${shellWord(directory)}`
   return `samsa ${name}${option}`
-}
-
-function isDefault(context: CommandContext, directory: string): boolean {
-  const isDeclared = declaredFolder(context) !== undefined
-  return isSamePath(
-    directory,
-    isDeclared ? projectDirectory(context) : logDirectoryIn(context.environment),
-  )
 }

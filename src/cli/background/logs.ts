@@ -49,7 +49,7 @@ export async function logs(context: CommandContext, words: readonly string[]): P
       `Invalid value '${options.tail}' for --tail: expected a non-negative integer.`,
     )
   }
-  const directory = selectedDirectory(context, options['data-dir'])
+  const directory = await selectedDirectory(context, options['data-dir'])
   // The log matters most if the broker does not respond.
   const running = await statusIn(context, directory, BRIEF_TIMEOUT_MS).catch(() => undefined)
   if (running?.isForeground) {

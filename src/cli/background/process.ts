@@ -4,12 +4,17 @@ import { closeSync, openSync } from 'node:fs'
 import type { Environment } from '../../config/environment.ts'
 import { signalChild } from '../../platform/signals.ts'
 import { IN_BACKGROUND } from '../../platform/spawn.ts'
+import { afterLastMessage, type LauncherMessage } from '../process/launcher-channel.ts'
 
 export interface BrokerProcess {
   /** Undefined if the process could not be created. */
   readonly pid: number | undefined
   /** Resolves with the exit code, or with the signal or error that ended the process. */
   readonly exited: Promise<number | string>
+  /** Sets the receiver of the process's messages. All of them arrive before `exited` resolves. */
+  onMessage(receive: (message: LauncherMessage) => void): void
+  /** Ends the messages, so that this process can exit while the broker runs. */
+  disconnect(): void
   /** Sends SIGTERM, unless the process has exited. */
   terminate(): void
 }
@@ -34,7 +39,7 @@ export const spawnBroker: SpawnBroker = (words, environment, logFile, cwd) => {
     const args = [...process.execArgv, process.argv[1]!, 'start', ...words]
     const child = spawn(process.execPath, args, {
       ...IN_BACKGROUND,
-      stdio: ['ignore', output, output],
+      stdio: ['ignore', output, output, 'ipc'],
       env: environment,
       cwd,
     })
@@ -43,8 +48,12 @@ export const spawnBroker: SpawnBroker = (words, environment, logFile, cwd) => {
       pid: child.pid,
       exited: new Promise((resolve) => {
         child.once('error', (error) => resolve(error.message))
-        child.once('exit', (code, signal) => resolve(code ?? signal ?? 'unknown cause'))
+        afterLastMessage(child, (code, signal) => resolve(code ?? signal ?? 'unknown cause'))
       }),
+      onMessage: (receive) => void child.on('message', receive),
+      disconnect() {
+        if (child.connected) child.disconnect()
+      },
       terminate: () => signalChild(child, 'SIGTERM'),
     }
   } finally {

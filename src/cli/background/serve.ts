@@ -2,13 +2,14 @@
 // in the background with a limited log. A broker in the foreground also runs if that is impossible.
 import type { Alarm } from '../../../base/clock.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
-import { BROKER_RECORD, LAST_ADDRESS } from '../../../storage/directory/background-files.ts'
+import { BROKER_RECORD } from '../../../storage/directory/background-files.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
-import { join } from '../../../storage/fs/path.ts'
-import { removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { isSamePath, join, parentOf } from '../../../storage/fs/path.ts'
+import { removeFile } from '../../../storage/fs/whole-file.ts'
 import { rejectUnknownFiles } from '../../broker/controller/format.ts'
 import { createDataDirectory, GIT_IGNORE } from '../../config/data-directory.ts'
+import { exists, PROJECT_FILE } from '../../project/folder.ts'
 import type { ControlServer } from '../process/control-channel.ts'
 import type {
   BrokerRequest,
@@ -19,18 +20,18 @@ import type {
   StopResult,
 } from '../shared/background-control.ts'
 import { withSizeLimit } from '../shared/background-log.ts'
-import { isAnswering, type Ports, readRecord, writeRecord } from '../shared/broker-record.ts'
+import {
+  type BrokerRecord,
+  isAnswering,
+  type Ports,
+  readRecord,
+  writeRecord,
+} from '../shared/broker-record.ts'
 import type { BrokerDetails, CommandContext } from '../shared/context.ts'
 import { withPrivateFiles } from '../shared/private-files.ts'
 import { version } from '../shared/version.ts'
-import { type Claimant, claimSocket, isTaken } from './claim.ts'
+import { type Claimant, claimSocket, isScratch, isTaken } from './claim.ts'
 import { launchVariables } from './launch-variables.ts'
-
-/**
- * The environment variable that marks the background process. Its name does not start with SAMSA_,
- * because such variables are read as configuration keys.
- */
-export const BACKGROUND_VARIABLE = 'DETACHED_SAMSA_BROKER'
 
 const SOCKET_CHECK_MS = 1000
 
@@ -89,11 +90,13 @@ class BrokerServer {
 
   async run(): Promise<{ readonly exitCode: number; readonly next: NextStart | undefined }> {
     const context = this.#context
-    const { directory, isForeground, inMemory } = this.#broker
+    const { directory, dataDirectory, isForeground, inMemory } = this.#broker
     if (context.serveRequests !== undefined)
       this.#access = isForeground ? await this.#tryToClaim() : await this.#claim()
-    // A broker on disk notices the removal of its directory itself.
-    if (inMemory || this.#access === 'taken') this.#checkLater()
+    this.#recordPresence()
+    // A broker notices the removal of the directory that has its data itself.
+    const hasData = !inMemory && isSamePath(directory, dataDirectory)
+    if (!hasData || this.#access === 'taken') this.#checkLater()
     const stopped = Promise.race([context.stopSignal(), this.#stopRequest.promise])
     void stopped.then(() => (this.#state = this.#state === 'stopped' ? 'stopped' : 'stopping'))
     const log = isForeground
@@ -160,13 +163,22 @@ class BrokerServer {
       if (!this.#broker.isForeground)
         return this.#stopRequest.resolve('control socket removed or moved')
       this.#release()
-    } else if (access === 'taken' && this.#context.fs.stat(this.#broker.directory) !== undefined) {
-      const server = await this.#claim().catch(() => undefined)
+    }
+    if (this.#access === 'taken') {
+      const server = await this.#claimAgain().catch(() => undefined)
       if (this.#state === 'stopped') return server?.close()
       this.#access = server ?? 'taken'
-      this.#record(this.#ready?.details)
+      this.#recordPresence()
     }
     this.#checkLater()
+  }
+
+  async #claimAgain(): Promise<ControlServer | undefined> {
+    const { directory, isDeclared } = this.#broker
+    // A command such as `git clean` may have removed the directory from a project that stays.
+    if (isDeclared && exists(this.#context, join(parentOf(directory), PROJECT_FILE)))
+      createDataDirectory(this.#context.fs, directory)
+    return exists(this.#context, directory) ? this.#claim() : undefined
   }
 
   #release(): void {
@@ -218,11 +230,10 @@ class BrokerServer {
 
   #register(broker: ReadyBroker): void {
     this.#ready = broker
-    this.#record(broker.details)
-    if (!this.#broker.isForeground) this.#saveAddress(broker.details.bootstrapServers)
+    this.#recordPresence()
   }
 
-  /** `start --detach` returns when it sees this state, so the banner must be in the log by now. */
+  /** Commands act when they see this state, so the banner must be in the log by now. */
   #announce(responses: Parameters<NonNullable<CommandContext['ready']>>[0]): void {
     if (this.#state === 'starting') this.#state = 'running'
     this.#context.ready?.(responses)
@@ -233,34 +244,39 @@ class BrokerServer {
     return access === 'denied' || (typeof access === 'object' && access.isReachable())
   }
 
-  /** Without `details`, only the ports stay. */
-  #record(details: BrokerDetails | undefined): void {
-    if (this.#ready === undefined || !this.#isRecorded()) return
-    const running = details && {
-      bootstrapServers: details.bootstrapServers,
-      clusterId: details.clusterId,
-      schemaRegistryUrl: details.schemaRegistryUrl,
-      mqttUrl: details.mqttUrl,
-      hasSocket: this.#access !== 'denied',
-    }
-    writeRecord(this.#context, this.#broker.directory, { ports: this.#ready.ports, running })
+  /** Updates the record, unless it is another broker's. */
+  #record(changes: Partial<BrokerRecord>): void {
+    if (!this.#isRecorded()) return
+    const { directory } = this.#broker
+    writeRecord(this.#context, directory, { ...readRecord(this.#context, directory), ...changes })
   }
 
-  #saveAddress(servers: string): void {
-    writeFile(this.#context.fs, join(this.#broker.directory, LAST_ADDRESS), Buffer.from(servers))
+  #recordPresence(): void {
+    const { pid } = process
+    if (this.#ready === undefined) return this.#record({ pid, running: undefined })
+    const { bootstrapServers, clusterId, schemaRegistryUrl, mqttUrl } = this.#ready.details
+    const hasSocket = this.#access !== 'denied'
+    this.#record({
+      pid,
+      ports: this.#ready.ports,
+      running: { bootstrapServers, clusterId, schemaRegistryUrl, mqttUrl, hasSocket },
+      ...(!isScratch(this.#broker) && { isProject: true, lastAddress: bootstrapServers }),
+    })
   }
 
   #close(exitCode: number): void {
-    const { directory, inMemory, isForeground, isDeclared } = this.#broker
+    const { directory, isDeclared } = this.#broker
     const isRecorded = this.#isRecorded()
     this.#state = 'stopped'
     this.#nextCheck?.cancel()
     try {
-      this.#record(undefined)
       // Without data on disk, commands have no reason to insist on this broker after a clean stop.
-      const isClean = !isForeground && inMemory && exitCode === 0 && isRecorded
-      if (isClean && this.#context.fs.stat(join(directory, META_PROPERTIES)) === undefined)
-        this.#saveAddress('')
+      const isGone = exitCode === 0 && !exists(this.#context, join(directory, META_PROPERTIES))
+      this.#record({
+        pid: undefined,
+        running: undefined,
+        ...(isGone && { lastAddress: undefined }),
+      })
     } finally {
       // Close first, so that a start right after `samsa stop` finds the socket gone.
       this.#release()

@@ -41,7 +41,7 @@ type Status = BrokerStatus | { readonly state: 'stopped' | 'foreground' | 'unres
 
 export async function status(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options } = parseArguments(statusDeclaration, words)
-  const directory = selectedDirectory(context, options['data-dir'])
+  const directory = await selectedDirectory(context, options['data-dir'])
   const found = await statusOf(context, directory)
   const absolute = context.machine?.absolute(directory) ?? directory
   if (options.json) {

@@ -17,6 +17,7 @@ import {
   isInUse,
   selectedDirectory,
 } from './directory.ts'
+import { readRecord } from '../shared/broker-record.ts'
 import { brokerIn, clusterAdvice } from '../shared/project-broker.ts'
 import { withProgress } from '../shared/with-progress.ts'
 import { POLL_INTERVAL_MS } from './progress.ts'
@@ -48,7 +49,7 @@ const EXIT_TIMEOUT_MS = 5000
 
 export async function stop(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options } = parseArguments(stopDeclaration, words)
-  const directory = selectedDirectory(context, options['data-dir'])
+  const directory = await selectedDirectory(context, options['data-dir'])
   if (await stopBroker(context, directory)) {
     context.out(`Stopped the broker in ${directory}.\n`)
     return 0
@@ -70,8 +71,10 @@ export async function stopBroker(
   const stopping = withProgress(context, 'stop', requestStop(directory, next))
   const result = await stopping.catch((error: unknown) => {
     if (!(error instanceof ControlTimeout)) throw error
+    const { pid } = readRecord(context, directory)
     throw new StartFailure(
-      `The broker in ${directory} did not stop within ${STOP_TIMEOUT_MS / 1000} s. ${seeLog()}`,
+      `The broker in ${directory}${pid === undefined ? '' : ` (pid ${pid})`} did not stop within ` +
+        `${STOP_TIMEOUT_MS / 1000} s. ${seeLog()}`,
     )
   })
   if (result === undefined) return false

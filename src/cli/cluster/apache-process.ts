@@ -2,7 +2,7 @@
 // has no pid file and no IPC channel, so it can outlive the launcher. The next launcher finds it by
 // its command line, no matter who started it.
 import { spawn } from 'node:child_process'
-import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { signalChild, signalTo } from '../../platform/signals.ts'
 import { IN_BACKGROUND } from '../../platform/spawn.ts'
@@ -15,7 +15,7 @@ import {
   settingsArgument,
   workingDirectoryOf,
 } from '../../platform/process-table.ts'
-import { realPath, textFrom } from './process.ts'
+import { realPath } from './process.ts'
 
 const POLL_INTERVAL_MS = 100
 const STARTED = 'Kafka Server started'
@@ -110,6 +110,21 @@ function nodeProcess(
     end: () => void signal('SIGTERM'),
     apache,
   }
+}
+
+/** Returns '' if the file has been removed or cannot be opened. */
+function textFrom(file: string, start: number, mostBytes: number): string {
+  let log: number
+  try {
+    log = openSync(file, 'r')
+  } catch {
+    return ''
+  }
+  const { size } = fstatSync(log)
+  const bytes = Buffer.alloc(Math.max(0, Math.min(size - start, mostBytes)))
+  readSync(log, bytes, { position: size - bytes.length })
+  closeSync(log)
+  return bytes.toString()
 }
 
 function sizeOf(file: string): number {

@@ -43,7 +43,7 @@ export interface ProcessEvents {
   changed?(text: string): void
   /**
    * Called when the process exits or cannot be started. `how` is a short label, usually the exit
-   * code or signal, and `why` is the reason, usually from its log.
+   * code or signal, and `why` is the reason that the node has given.
    */
   ended(how: string, why: string): void
 }

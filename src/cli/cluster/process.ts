@@ -5,20 +5,22 @@
 // On macOS, users must delete node*.pid in a copy of a running cluster's directory. A start in the
 // copy could otherwise stop the original nodes.
 import { spawn } from 'node:child_process'
-import { closeSync, existsSync, fstatSync, openSync, readSync, realpathSync } from 'node:fs'
+import { closeSync, existsSync, openSync, realpathSync } from 'node:fs'
 import path from 'node:path'
 import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { CLUSTER_NODE_VARIABLE, READY } from '../process/process-life.ts'
+import { afterLastMessage, type LauncherMessage, READY } from '../process/launcher-channel.ts'
+import { CLUSTER_NODE_VARIABLE } from '../process/process-life.ts'
 import { IpcClient } from '../process/ipc-queries.ts'
 import { hasSignals, isAlive, nodeInput, nodeSignaller, signalTo } from '../../platform/signals.ts'
 import { IN_BACKGROUND } from '../../platform/spawn.ts'
-import { notice } from '../shared/notice.ts'
+import { NodeReport } from './node-report.ts'
 import type { NodeProcess, ProcessEvents } from './nodes.ts'
 import { logFile, pidFile, settingsFile } from './plan.ts'
 import { isApacheKafka, processOf, workingDirectoryOf } from '../../platform/process-table.ts'
-import type { Warning } from '../../telemetry/finding.ts'
+
+const STARTUP_CHECK_MS = 3000
 
 export function startProcess(
   context: CommandContext,
@@ -28,7 +30,6 @@ export function startProcess(
 ): NodeProcess {
   const log = logFile(directory, id)
   const output = openSync(log, 'a')
-  const { size: start } = fstatSync(output)
   // Drop the variables that configure a broker, because they would give all nodes the same ports.
   const others = Object.entries(context.environment).filter(
     ([name]) => !/^(KAFKA|SAMSA)_/.test(name),
@@ -48,31 +49,22 @@ export function startProcess(
   const requester = new IpcClient((message) => {
     if (child.connected) child.send(message)
   })
-  const startupCheck = setInterval(() => {
-    const cause = joinFailureIn(textFrom(log, start))
-    if (cause === undefined) return
-    clearInterval(startupCheck)
-    context.error(`samsa: Node ${id} is not ready yet: ${cause}\nSee ${log}.\n`)
-  }, STARTUP_CHECK_MS).unref()
-  const repeat = warningRepeater(context, id, log)
-  child.on('message', (message) => {
+  const report = new NodeReport(context, id, log)
+  const startupCheck = setInterval(() => report.explainDelay(), STARTUP_CHECK_MS).unref()
+  child.on('message', (message: LauncherMessage) => {
     if (message === READY) {
       clearInterval(startupCheck)
-      for (const warning of fileWarningsIn(textFrom(log, start), id)) repeat(warning)
+      report.ready()
       events.ready()
-    } else if (typeof message === 'object' && 'warning' in message)
-      events.warned?.(message.warning as Warning)
-    else if (typeof message === 'object' && 'change' in message)
-      events.changed?.(message.change as string)
-    else if (typeof message === 'object' && 'recordsLost' in message)
-      repeat(message.recordsLost as string)
-    else requester.onMessage(message)
+    } else if ('warning' in message) events.warned?.(message.warning)
+    else if ('change' in message) events.changed?.(message.change)
+    else if (!report.take(message)) requester.onMessage(message)
   })
   child.on('error', (error) => events.ended('no process', error.message))
-  child.on('exit', (code, killedBy) => {
+  afterLastMessage(child, (code, killedBy) => {
     clearInterval(startupCheck)
     tryRemove(context, pidFile(directory, id))
-    events.ended(killedBy ?? `exit code ${code}`, reasonIn(textFrom(log, start), log))
+    events.ended(killedBy ?? `exit code ${code}`, report.exitReason())
   })
   const signal = nodeSignaller(process.platform, child)
   return {
@@ -102,76 +94,12 @@ function writePidFile(
   }
 }
 
-const MAX_REPEATED_WARNINGS = 3
-
-/** Returns a function that prints the first few warnings of a node, and then points to its log. */
-function warningRepeater(context: CommandContext, id: number, log: string) {
-  let count = 0
-  return (warning: string): void => {
-    count++
-    if (count <= MAX_REPEATED_WARNINGS) context.error(notice(`Node ${id}: ${warning}`))
-    if (count === MAX_REPEATED_WARNINGS + 1) context.error(notice(`${log} has more such warnings.`))
-  }
-}
-
-/** Returns a node's warnings about its data directory, which can mean lost records. */
-function fileWarningsIn(text: string, id: number): string[] {
-  return text.match(new RegExp(`(?<=^\\S+ (WARN |ERROR) ).*\\bnode${id}[\\\\/].*`, 'gm')) ?? []
-}
-
 function tryRemove({ fs }: CommandContext, file: string): void {
   try {
     removeFile(fs, file)
   } catch {
     // The directory is inaccessible. A killed launcher leaves its pid files behind too.
   }
-}
-
-const STARTUP_CHECK_MS = 3000
-const JOIN_FAILURE = /^\S+ WARN +((?:cannot connect to the node|denied an inter-node).*)/m
-
-/** Returns a warning in a node's log about a TLS, SASL or ACL failure between nodes. */
-function joinFailureIn(text: string): string | undefined {
-  return (JOIN_FAILURE.exec(text) ?? /^\S+ WARN +(controller \d+ rejected.*)/m.exec(text))?.[1]
-}
-
-/** How much of the end of a log is searched for the reason of an exit. */
-const TAIL_BYTES = 16 * 1024
-
-/** Returns '' if the file has been removed or cannot be opened. */
-export function textFrom(file: string, start: number, mostBytes = TAIL_BYTES): string {
-  let log: number
-  try {
-    log = openSync(file, 'r')
-  } catch {
-    return ''
-  }
-  const { size } = fstatSync(log)
-  const bytes = Buffer.alloc(Math.max(0, Math.min(size - start, mostBytes)))
-  readSync(log, bytes, { position: size - bytes.length })
-  closeSync(log)
-  return bytes.toString()
-}
-
-const PORT_IN_USE = /^Port \d+ is (?:taken|already in use)/
-const PORT_HOLDER = /^Port \d+ is held by (process .*)\.$/
-
-/** Extracts the reason for an exit from `text`, the output that the process wrote to `log`. */
-export function reasonIn(text: string, log: string): string {
-  const lines = text.trimEnd().split('\n')
-  const message = lines.findLast((line) => line.startsWith('samsa: '))?.slice('samsa: '.length)
-  // Replace the node's own advice, which suggests changing only its own port.
-  const taken = message === undefined ? undefined : PORT_IN_USE.exec(message)?.[0]
-  if (taken !== undefined) {
-    const holder = PORT_HOLDER.exec(lines.at(-1)!)?.[1] ?? 'the process that is using it'
-    return `${taken}. Stop ${holder}, or start the cluster with another --port.`
-  }
-  if (message?.startsWith('Could not register') === true) {
-    const cause = joinFailureIn(text)
-    return `${message}\n${cause === undefined ? '' : `Likely cause: ${cause}\n`}See ${log}.`
-  }
-  const failure = lines.findLast((line) => /^\w*Error\b|^\S+ ERROR /.test(line))
-  return message ?? `${failure === undefined ? '' : `${failure}; `}see ${log}.`
 }
 
 const POLL_INTERVAL_MS = 50

@@ -44,13 +44,14 @@ const SANDBOX_ADVICE =
   "'samsa start' in the foreground."
 
 /**
- * Listens for requests. Rejects with StartFailure if the socket cannot be created. If the address
- * is already in use, `adviceIfTaken` is appended to the error message.
+ * Listens for requests. Rejects with StartFailure if the socket cannot be created. Its message ends
+ * with `adviceIfTaken`, or with `remedy` if the file system has no sockets.
  */
 export async function serveRequests(
   { address, owner }: ControlChannel,
   handle: (request: unknown) => Promise<unknown>,
   adviceIfTaken: string,
+  remedy = 'choose a --data-dir on a local disk',
 ): Promise<ControlServer> {
   const respond = async (text: string): Promise<ControlResponse> => {
     try {
@@ -81,10 +82,10 @@ export async function serveRequests(
       const advice =
         codeOf(error) === 'EADDRINUSE'
           ? adviceIfTaken
-          : 'The file system may not support sockets. Choose a --data-dir on a local disk.'
+          : `The file system may not support sockets, so ${remedy}.`
       // A file system without sockets fails with EPERM too.
       const message = isDenied(address, error)
-        ? `${text} ${SANDBOX_ADVICE} If there is no sandbox, choose a --data-dir on a local disk.`
+        ? `${text} ${SANDBOX_ADVICE} If there is no sandbox, ${remedy}.`
         : `${text} ${advice}`
       reject(new StartFailure(message, EXIT_FAILURE, error))
     })
@@ -178,6 +179,17 @@ export function sendRequest(
       if ('reply' in response) resolve(response.reply)
       else reject(new StartFailure(response.failure, response.exitCode))
     })
+  })
+}
+
+/** False only if certainly no process listens. A process that is suspended still counts. */
+export function mayBeListening({ address }: ControlChannel): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect(address, () => {
+      socket.destroy()
+      resolve(true)
+    })
+    socket.on('error', (error) => resolve(!NOT_LISTENING.has(codeOf(error))))
   })
 }
 

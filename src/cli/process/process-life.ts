@@ -8,7 +8,7 @@ import tty from 'node:tty'
 import type { Query } from '../../telemetry/report.ts'
 import { responseTo } from './ipc-queries.ts'
 import { withoutBlocking } from './non-blocking-output.ts'
-import type { Warning } from '../../telemetry/finding.ts'
+import { type LauncherMessage, READY } from './launcher-channel.ts'
 
 /**
  * Whether a failed write to standard output ends the process. A broker keeps running without its
@@ -186,33 +186,42 @@ export function ignoreInterrupts(): void {
 /** The environment variable that marks a node of `samsa cluster`, which exits with its launcher. */
 export const CLUSTER_NODE_VARIABLE = 'NODE_OF_CLUSTER'
 
+/**
+ * The environment variable that marks the broker of `samsa start --detach`. Its name does not start
+ * with SAMSA_, because such variables are read as configuration keys.
+ */
+export const BACKGROUND_VARIABLE = 'DETACHED_SAMSA_BROKER'
+
 /** The value of stopSignal() when the whole cluster is stopping. */
 export const CLUSTER_SHUTDOWN = 'cluster shutdown'
 
-/** The IPC message with which a node tells the launcher that it is ready. */
-export const READY = 'ready'
-
 /**
- * Notifies the launcher, if there is one, that this node is ready. `responses` handles the
+ * Notifies the launcher, if there is one, that this broker is ready. `responses` handles the
  * launcher's queries.
  */
 export function notifyLauncher(responses?: (query: Query) => Promise<unknown>): void {
-  if (process.env[CLUSTER_NODE_VARIABLE] === undefined) return
-  if (responses !== undefined) {
+  if (process.env[CLUSTER_NODE_VARIABLE] !== undefined && responses !== undefined) {
     process.on('message', (message) => {
       void responseTo(message, responses, (response) => process.send?.(response))
     })
   }
-  process.send?.(READY)
+  tellLauncher(READY)
 }
 
-/** A message from a node of `samsa cluster`, which its launcher prints. */
-export type LauncherMessage = { warning: Warning } | { change: string } | { recordsLost: string }
-
 export function tellLauncher(message: LauncherMessage): void {
-  if (process.env[CLUSTER_NODE_VARIABLE] !== undefined && process.connected)
-    // Without a callback, a launcher that has just exited would cause an uncaught error.
-    process.send?.(message, () => undefined)
+  // Without a callback, a launcher that has just exited would cause an uncaught error.
+  if (hasLauncher()) process.send?.(message, () => undefined)
+}
+
+/** Reports a crash, whose stack trace the runtime writes only to the log. */
+export function reportCrashes(): void {
+  if (hasLauncher())
+    process.on('uncaughtExceptionMonitor', (error) => tellLauncher({ error: String(error) }))
+}
+
+function hasLauncher(): boolean {
+  const isMarked = [CLUSTER_NODE_VARIABLE, BACKGROUND_VARIABLE].some((name) => name in process.env)
+  return isMarked && process.connected
 }
 
 /**

@@ -24,7 +24,7 @@ export const restartDeclaration = {
 
 export async function restart(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options } = parseArguments(restartDeclaration, words)
-  const next = await planRelaunch(context, selectedDirectory(context, options['data-dir']))
+  const next = await planRelaunch(context, await selectedDirectory(context, options['data-dir']))
   if (next.running === undefined) context.error('No broker was running, so a new one starts.\n')
   else {
     checkStoredData(context, next.plan)

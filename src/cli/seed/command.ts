@@ -22,7 +22,7 @@ import { withProgramName } from '../shared/hints.ts'
 import { confirm } from '../shared/confirm.ts'
 import { brokerIn } from '../shared/project-broker.ts'
 import { resolveProject } from '../../project/resolve.ts'
-import { projectDirectory } from '../shared/project-folder.ts'
+import { findProject } from '../shared/project-folder.ts'
 import { registryHandler } from '../shared/registry-handler.ts'
 import { table } from '../shared/table.ts'
 import { checkRetention, type ExistingTopic, existingTopics } from './plan.ts'
@@ -89,7 +89,8 @@ async function resetCommandFor(context: CommandContext, directory: string, optio
   const declared = await projectSeed(context).catch(() => undefined)
   if (declared === undefined || !isSamePath(absolute(declared), absolute(directory)))
     return undefined
-  const broker = await brokerIn(context, projectDirectory(context)).catch(() => undefined)
+  const project = await findProject(context)
+  const broker = await brokerIn(context, project.directory).catch(() => undefined)
   const isOwn = broker?.state === 'running' && broker.servers === options['bootstrap-server']
   return isOwn ? 'samsa reset' : undefined
 }

@@ -2,9 +2,11 @@
 // through its control socket and never signal a process ID, which could be stale. After an upgrade,
 // the new `samsa stop` may have to stop a broker of the previous release.
 import { CONTROL_SOCKET } from '../../../storage/directory/background-files.ts'
-import type { BrokerDetails } from './context.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { exists } from '../../project/folder.ts'
+import type { BrokerDetails, CommandContext } from './context.ts'
 import { localSocket } from '../../platform/local-socket.ts'
-import { type ControlChannel, sendRequest } from '../process/control-channel.ts'
+import { type ControlChannel, mayBeListening, sendRequest } from '../process/control-channel.ts'
 
 export type BrokerRequest =
   | { readonly name: 'status' | 'launch' | 'seed' }
@@ -79,6 +81,20 @@ export function brokerChannel(directory: string): ControlChannel {
 export function clusterChannel(directory: string): ControlChannel {
   const { address } = localSocket(process.platform, directory, CLUSTER_SOCKET)
   return { address, owner: "'samsa cluster start' process" }
+}
+
+/**
+ * Checks the files first, because a sandbox may deny Unix sockets even if nothing listens. On
+ * Windows the socket is a named pipe, so `otherFile` shows that the process may be there.
+ */
+export function mayListen(context: CommandContext, socketFile: string, otherFile: string): boolean {
+  return exists(context, process.platform === 'win32' ? otherFile : socketFile)
+}
+
+/** Sends no request, so it does not wait for a broker that is busy. */
+export async function isBrokerListening(context: CommandContext, directory: string) {
+  const isPossible = mayListen(context, join(directory, CONTROL_SOCKET), directory)
+  return isPossible && mayBeListening(brokerChannel(directory))
 }
 
 /** Returns undefined if no cluster is running. Rejects like `sendRequest`. */

@@ -20,7 +20,7 @@ export function logPath(directory: string): string {
  * copied and truncated instead of renamed, because it stays the broker's standard output and
  * standard error, where the runtime reports a crash.
  */
-export function rotateIfFull(fs: FileSystem, directory: string): number {
+function rotateIfFull(fs: FileSystem, directory: string): number {
   const path = logPath(directory)
   const size = fs.stat(path)?.size ?? 0
   if (size < MAX_LOG_BYTES) return size
@@ -61,12 +61,11 @@ export function withSizeLimit(
 export class LogReader {
   readonly #fs: FileSystem
   readonly #directory: string
-  #position: number
+  #position = 0
 
-  constructor(fs: FileSystem, directory: string, position = 0) {
+  constructor(fs: FileSystem, directory: string) {
     this.#fs = fs
     this.#directory = directory
-    this.#position = position
   }
 
   /** Returns the whole previous log. */

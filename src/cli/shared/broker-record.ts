@@ -1,9 +1,10 @@
-// What a broker leaves on disk for other commands: its last ports, and its addresses for commands
-// that cannot use the control socket. The file is only a hint, so a damaged one counts as missing.
-import { BROKER_RECORD } from '../../../storage/directory/background-files.ts'
+// The record that says where the broker of a directory is or was, in the foreground and in the
+// background alike. It outlives a killed broker, so only the control socket or the cluster ID proves
+// that the broker runs. A damaged record counts as missing.
+import { BROKER_RECORD, LAST_ADDRESS } from '../../../storage/directory/background-files.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { isListening } from '../../net/open-port.ts'
 import type { BrokerDetails, CommandContext } from './context.ts'
 import type { PortOption } from '../../project/options.ts'
@@ -12,7 +13,13 @@ export type Ports = Readonly<Partial<Record<PortOption, number | undefined>>>
 
 export interface BrokerRecord {
   readonly ports: Ports
-  /** Present from the broker's start until its clean stop. */
+  /** Whether commands in this folder never use the broker of a folder above it. */
+  readonly isProject: boolean
+  /** While the broker is stopped, commands do not assume that another address leads to it. */
+  readonly lastAddress?: string | undefined
+  /** Present from the broker's start until its clean stop. It is only shown, and never signalled. */
+  readonly pid?: number | undefined
+  /** Present from the moment the broker is ready until its clean stop. */
   readonly running?: RecordedBroker | undefined
 }
 
@@ -29,18 +36,24 @@ const LOCAL_ADDRESS = /^(?:\w+:\/\/)?(localhost|127\.0\.0\.1):(\d{1,5})$/
 export function readRecord({ fs }: CommandContext, directory: string): BrokerRecord {
   try {
     const text = readFile(fs, join(directory, BROKER_RECORD))?.toString() ?? '{}'
-    const { ports, running } = JSON.parse(text) as Partial<BrokerRecord>
+    const { ports, isProject, lastAddress, pid, running } = JSON.parse(
+      text,
+    ) as Partial<BrokerRecord>
+    const ofOldFile = readFile(fs, join(directory, LAST_ADDRESS))?.toString()
     const isPort = (port: unknown) =>
       Number.isInteger(port) && Number(port) > 0 && Number(port) < 2 ** 16
     const urls = [running?.bootstrapServers ?? '', running?.schemaRegistryUrl, running?.mqttUrl]
     return {
       ports: Object.fromEntries(Object.entries(ports ?? {}).filter(([, port]) => isPort(port))),
+      isProject: isProject === true || ofOldFile !== undefined,
+      lastAddress: ofOldFile || (typeof lastAddress === 'string' ? lastAddress : undefined),
+      pid: Number.isInteger(pid) ? pid : undefined,
       running: urls.every((url) => url === undefined || LOCAL_ADDRESS.test(url))
         ? running
         : undefined,
     }
   } catch {
-    return { ports: {} }
+    return { ports: {}, isProject: false }
   }
 }
 
@@ -48,6 +61,7 @@ export function readRecord({ fs }: CommandContext, directory: string): BrokerRec
 export function writeRecord({ fs }: CommandContext, directory: string, record: BrokerRecord): void {
   try {
     writeFile(fs, join(directory, BROKER_RECORD), Buffer.from(`${JSON.stringify(record)}\n`))
+    removeFile(fs, join(directory, LAST_ADDRESS))
   } catch (error) {
     if (codeOf(error) === '') throw error
   }

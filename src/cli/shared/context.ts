@@ -14,7 +14,7 @@ import { StartFailure } from '../../../base/start-failure.ts'
 import type { serveRequests } from '../process/control-channel.ts'
 import type { Machine } from '../process/machine.ts'
 import type { Programs } from '../../platform/programs.ts'
-import type { LauncherMessage } from '../process/process-life.ts'
+import type { LauncherMessage } from '../process/launcher-channel.ts'
 
 export interface CommandContext {
   /**
@@ -71,7 +71,7 @@ export interface CommandContext {
    * A command that `hasResults` still waits for its reader before it exits.
    */
   readonly limitLog?: (options?: { readonly hasResults?: boolean }) => void
-  /** Shows a cluster node's warning or event in the terminal of `samsa cluster start`. */
+  /** Reports to the `samsa cluster start` or `samsa start --detach` that started this process. */
   readonly tellLauncher?: (message: LauncherMessage) => void
   /** Opens a broker's control socket. Without this function, other commands cannot find it. */
   readonly serveRequests?: typeof serveRequests

@@ -11,6 +11,7 @@ import { type CommandDeclaration, parseArguments, splitList } from './arguments.
 import { withCommandConfig } from './command-config.ts'
 import type { CommandContext } from './context.ts'
 import { lastAddresses, type ProjectBroker, projectBroker } from './project-broker.ts'
+import { projectDirectory } from './project-folder.ts'
 import { declaredFolder } from '../../project/folder.ts'
 
 export const RUN_SERVERS = 'SAMSA_RUN_BOOTSTRAP_SERVERS'
@@ -57,14 +58,24 @@ export async function withDefaultCluster(
   if (SELECTS_CLUSTER[declaration.name]?.({ options, operands, environment }))
     return [context, words]
   const chosen = await onceStarted(context, () => defaultCluster(context, options))
-  const isGuess =
-    chosen.options['bootstrap-server'] === undefined && !chosen.context.expectedCluster
-  if (isGuess && declaration.deletes?.includes(operands[0]!))
-    context.error(`Using the broker at the default address, ${DEFAULT_ADDRESS}.\n`)
+  if (declaration.deletes?.includes(operands[0]!)) nameGuessedBroker(context, chosen)
   const added = Object.entries(chosen.options).flatMap(([name, value]) =>
     value === undefined || options[name] !== undefined ? [] : `--${name}=${value}`,
   )
   return [chosen.context, [...added, ...words]]
+}
+
+export interface ChosenCluster {
+  readonly context: CommandContext
+  readonly options: ConnectionOptions
+  /** Whether neither the command line, nor `samsa run`, nor samsa.yaml has chosen it. */
+  readonly isGuess: boolean
+}
+
+/** For a command that deletes, since the user may have another broker in mind. */
+export function nameGuessedBroker({ error }: CommandContext, { options, isGuess }: ChosenCluster) {
+  const address = options['bootstrap-server'] ?? `the default address, ${DEFAULT_ADDRESS}`
+  if (isGuess) error(`Using the broker at ${address}.\n`)
 }
 
 /**
@@ -74,12 +85,13 @@ export async function withDefaultCluster(
 export async function defaultCluster(
   context: CommandContext,
   given: ConnectionOptions,
-): Promise<{ readonly context: CommandContext; readonly options: ConnectionOptions }> {
+): Promise<ChosenCluster> {
   const { 'bootstrap-server': servers, 'command-config': file } = given
   const { [RUN_SERVERS]: ofRun, [RUN_COMMAND_CONFIG]: fileOfRun } = context.environment
   const using = (chosen: string | undefined, chosenFile = file) => ({
     context,
     options: { 'bootstrap-server': chosen, 'command-config': chosenFile },
+    isGuess: chosen === undefined,
   })
   if (ofRun && servers === ofRun) return using(ofRun, file ?? (fileOfRun || undefined))
   if (servers !== undefined) return using(servers)
@@ -98,10 +110,12 @@ export async function defaultCluster(
   }
   if (isInFile(DEFAULT_ADDRESS)) return using(undefined)
   const broker = await readyProjectBroker(context)
-  if (broker === undefined) rejectStoppedBroker(context)
+  if (broker === undefined) await rejectStoppedBroker(context)
   const address = broker?.state === 'running' ? broker.servers : undefined
   checkFile(address ?? DEFAULT_ADDRESS)
-  return { ...using(address), context: expecting(context, broker) }
+  const isDeclared =
+    declaredFolder(context) !== undefined && broker?.directory === projectDirectory(context)
+  return { ...using(address), context: expecting(context, broker), isGuess: !isDeclared }
 }
 
 /**
@@ -147,8 +161,8 @@ export function expecting(
 }
 
 /** If the project's broker had another address, the default one may lead to another project. */
-function rejectStoppedBroker(context: CommandContext): void {
-  const stopped = lastAddresses(context)
+async function rejectStoppedBroker(context: CommandContext): Promise<void> {
+  const stopped = await lastAddresses(context)
   const [first] = stopped
   if (
     first === undefined ||

@@ -3,25 +3,26 @@ import { printable } from '../../../base/printable.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { StartFailure } from '../../../base/start-failure.ts'
+import type { TakenPort } from '../process/launcher-channel.ts'
 import type { CommandContext } from './context.ts'
 
 const MAX_WORDS_IN_PATH = 20
 
-/** Returns a line for stderr, or '' if the failure has another cause or the holder is unknown. */
-export async function portHolderLine(
+/** Returns undefined if the failure has another cause. */
+export async function takenPortOf(
   context: CommandContext,
   { cause }: StartFailure,
-): Promise<string> {
+): Promise<TakenPort | undefined> {
   const { code, port } = (cause ?? {}) as { readonly code?: unknown; readonly port?: unknown }
-  if (code !== 'EADDRINUSE' || typeof port !== 'number' || port <= 0) return ''
+  if (code !== 'EADDRINUSE' || typeof port !== 'number' || port <= 0) return undefined
   const holder = await (await context.programs?.())?.listeningOn?.(port)
-  if (holder === undefined) return ''
+  if (holder === undefined) return { port }
   const { command, words = [] } = holder
   // A process that has set its title has its whole command line in one word.
   const [program = '', script = ''] = words.length > 1 ? words : firstPaths(context.fs, command)
   // Only the program and its script are shown, because other arguments may contain passwords.
   const shown = /^[^=-][^=]*$/.test(script) ? `${program} ${script}` : program
-  return `Port ${port} is held by process ${holder.pid} (${printable(shown)}).\n`
+  return { port, holder: `process ${holder.pid} (${printable(shown)})` }
 }
 
 /** Returns the first two arguments. A space belongs to an argument if the result names a file. */

@@ -1,6 +1,6 @@
 // Finds the broker or cluster of the project that the user is working in.
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
-import { CONTROL_SOCKET, LAST_ADDRESS } from '../../../storage/directory/background-files.ts'
+import { CONTROL_SOCKET } from '../../../storage/directory/background-files.ts'
 import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -9,17 +9,13 @@ import {
   type BrokerStatus,
   BUSY_TIMEOUT_MS,
   CLUSTER_SOCKET,
+  mayListen,
   requestClusterStatus,
   requestStatus,
 } from './background-control.ts'
 import { isAnswering, readRecord, type RecordedBroker } from './broker-record.ts'
 import type { CommandContext } from './context.ts'
-import {
-  CLUSTER_DIRECTORY,
-  CLUSTER_PLAN,
-  nearestFolder,
-  projectDirectory,
-} from './project-folder.ts'
+import { CLUSTER_DIRECTORY, CLUSTER_PLAN, findProject } from './project-folder.ts'
 import { declaredFolder, exists } from '../../project/folder.ts'
 import { withProgress } from './with-progress.ts'
 
@@ -42,8 +38,8 @@ export type ProjectBroker = { readonly directory: string; readonly isDetached?: 
  * StartFailure if one is running and does not respond.
  */
 export async function projectBroker(context: CommandContext): Promise<ProjectBroker | undefined> {
-  const own = await brokerIn(context, projectDirectory(context))
-  const folder = nearestFolder(context)
+  const { folder, directory } = await findProject(context)
+  const own = await brokerIn(context, directory)
   const isInSameFolder = (declaredFolder(context) ?? folder) === folder
   if (own?.isDetached && isInSameFolder) return own
   return (await cluster(context, join(folder, CLUSTER_DIRECTORY))) ?? own
@@ -66,16 +62,14 @@ export interface StoppedBroker {
   readonly servers: string
 }
 
-/** Returns where the project's background broker and cluster have last listened. */
-export function lastAddresses(context: CommandContext): StoppedBroker[] {
-  const data = projectDirectory(context)
-  const nodes = join(nearestFolder(context), CLUSTER_DIRECTORY)
-  const servers = textOf(context, join(data, LAST_ADDRESS))
-  const [, port] = /"port":\s*(\d+)/.exec(textOf(context, join(nodes, CLUSTER_PLAN))) ?? []
+/** Returns where the project's broker and cluster have last listened. */
+export async function lastAddresses(context: CommandContext): Promise<StoppedBroker[]> {
+  const { folder, directory } = await findProject(context)
+  const nodes = join(folder, CLUSTER_DIRECTORY)
   return [
-    ...(servers === '' ? [] : [{ directory: data, servers }]),
-    ...(port === undefined ? [] : [{ directory: nodes, servers: `localhost:${port}` }]),
-  ]
+    { directory, servers: readRecord(context, directory).lastAddress },
+    { directory: nodes, servers: plannedAddress(context, nodes) },
+  ].filter((last): last is StoppedBroker => last.servers !== undefined)
 }
 
 /** Like `projectBroker`, for one directory. */
@@ -95,7 +89,7 @@ export async function clusterAdvice(
   context: CommandContext,
   action: string,
 ): Promise<string | undefined> {
-  const folder = nearestFolder(context)
+  const { folder } = await findProject(context)
   const directory = join(folder, CLUSTER_DIRECTORY)
   if ((await cluster(context, directory)) === undefined) return undefined
   const option = folder === '.' ? '' : ` --data-dir ${directory}`
@@ -168,14 +162,6 @@ async function lockingBroker(
   }
 }
 
-/**
- * Checks the files first, because a sandbox may deny Unix sockets even if nothing listens. On
- * Windows the socket is a named pipe, so `otherFile` shows that the process may be there.
- */
-function mayListen(context: CommandContext, socketFile: string, otherFile: string): boolean {
-  return exists(context, process.platform === 'win32' ? otherFile : socketFile)
-}
-
 function rejectSilent(directory: string, error: unknown): never {
   if (!(error instanceof StartFailure)) throw error
   throw new StartFailure(
@@ -186,12 +172,13 @@ function rejectSilent(directory: string, error: unknown): never {
   )
 }
 
-/** Returns no text for a file that is missing, or belongs to another user. */
-function textOf({ fs }: CommandContext, path: string): string {
+/** Returns the address of a cluster's first node, unless its plan is missing or unreadable. */
+function plannedAddress({ fs }: CommandContext, directory: string): string | undefined {
   try {
-    return readFile(fs, path)?.toString() ?? ''
-  } catch (error) {
-    if (codeOf(error) === '') throw error
-    return ''
+    const text = readFile(fs, join(directory, CLUSTER_PLAN))?.toString() ?? '{}'
+    const { port } = JSON.parse(text) as { readonly port?: unknown }
+    return typeof port === 'number' ? `localhost:${port}` : undefined
+  } catch {
+    return undefined
   }
 }

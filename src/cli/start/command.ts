@@ -14,9 +14,13 @@ import type { Address } from '../../net/network.ts'
 import type { Query, Reports } from '../../telemetry/report.ts'
 import { Telemetry } from '../../telemetry/telemetry.ts'
 import { replacedVariables } from '../background/launch-variables.ts'
-import { BACKGROUND_VARIABLE, type Registration, serve } from '../background/serve.ts'
+import { type Registration, serve } from '../background/serve.ts'
 import type { ConsolePort } from '../process/console-port.ts'
-import { CLUSTER_NODE_VARIABLE, CLUSTER_SHUTDOWN } from '../process/process-life.ts'
+import {
+  BACKGROUND_VARIABLE,
+  CLUSTER_NODE_VARIABLE,
+  CLUSTER_SHUTDOWN,
+} from '../process/process-life.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { targetOf, withProgramName } from '../shared/hints.ts'
 import { portToken } from '../shared/port-token.ts'
@@ -33,6 +37,7 @@ import { Diagnostics } from './diagnostics.ts'
 import { EventLog } from './event-log.ts'
 import { findingsObserver } from './findings.ts'
 import { writeClientFiles } from './image-clients.ts'
+import { problemReporter, withRelayedLog } from './launcher-reports.ts'
 import { boundPorts, reusablePorts } from './last-ports.ts'
 import { OtherPorts, type PortEnvironment } from './other-ports.ts'
 import { logOf, planStart, type StartPlan, withPorts, withSeed } from './plan.ts'
@@ -80,9 +85,11 @@ function servePlan(context: CommandContext, plan: StartPlan, startBroker: StartB
     isDeclared: project !== undefined,
     settings: async () => (await import('./launch.ts')).settingsOf(context, plan),
     run: (served, registration) =>
-      runBroker(withServerLog(served), plan, registration, startBroker).catch((error: unknown) => {
-        throw withPortAdvice(error, plan)
-      }),
+      runBroker(withServerLog(withRelayedLog(served)), plan, registration, startBroker).catch(
+        (error: unknown) => {
+          throw withPortAdvice(error, plan)
+        },
+      ),
   })
 }
 
@@ -126,13 +133,8 @@ async function runBroker(
   const givenUp = stopSignal.then((signal) => {
     given = signal
   })
-  const { telemetry, observer } = watchersOf(context, config, options, ports)
-  const diagnostics = new Diagnostics(environment, telemetry, observer !== undefined)
-  const { inquire, leniencies } = diagnostics
-  const events = new EventLog(environment)
-  const { onEvent, onRecordsLost } = events
-  const watchers = { telemetry, observer, inquire, leniencies, onEvent, onRecordsLost }
-  const inputs = { config, memory: options.memory, log, failed, givenUp, ...watchers, ...ids }
+  const { diagnostics, events, problems, hooks } = reportersOf(environment, options, ports)
+  const inputs = { config, memory: options.memory, failed, givenUp, ...hooks, ...ids }
   let broker: RunningBroker
   try {
     broker = await startWithTimeline(context.clock, ports.startBroker ?? startBroker, inputs)
@@ -163,6 +165,7 @@ async function runBroker(
   diagnostics.start({ ...details, report, target: targetOf(config, broker.listeners) })
   context.limitLog?.()
   events.isServing = true
+  problems.ready()
   context.ready?.(report)
   const signal = await Promise.race([stopSignal, failure])
   events.isServing = false
@@ -184,6 +187,19 @@ function failureSignal(): { failure: Promise<'failure'>; failed: () => void } {
     fail = resolve
   })
   return { failure, failed: () => fail('failure') }
+}
+
+/** Returns the parts that report on the broker, and the `hooks` through which it informs them. */
+function reportersOf(environment: PortEnvironment, flags: ConsoleFlags, ports: OtherPorts) {
+  const { telemetry, observer } = watchersOf(environment.context, environment.config, flags, ports)
+  const diagnostics = new Diagnostics(environment, telemetry, observer !== undefined)
+  const events = new EventLog(environment)
+  const problems = problemReporter(environment)
+  const { inquire, leniencies } = diagnostics
+  const { onEvent, onRecordsLost } = events
+  const { log } = problems
+  const hooks = { log, telemetry, observer, inquire, leniencies, onEvent, onRecordsLost }
+  return { diagnostics, events, problems, hooks }
 }
 
 /** A broker watches its clients only if it has a console or a control port. */

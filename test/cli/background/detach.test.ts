@@ -49,14 +49,36 @@ const readyBroker: StartBroker = async () => ({
 
 function spawnerOf(startBroker: StartBroker): SpawnBroker {
   return (words, environment, logFile) => {
-    const log = (text: string): void => appendFileSync(logFile, text)
-    const context = contextOnDisk({ environment, log })
-    const exited = start(context, words, startBroker).catch((error: StartFailure) => {
-      log(`samsa: ${error.message}\n`)
-      return error.exitCode
+    let receive: ((message) => void) | undefined
+    const context = contextOnDisk({
+      environment,
+      log: (text) => appendFileSync(logFile, text),
+      tellLauncher: (message) => receive?.(message),
+      ready: () => receive?.('ready'),
     })
-    return { pid: process.pid, exited, terminate: () => context.signal('SIGTERM') }
+    const exited = start(context, words, startBroker).catch(({ message, exitCode, kind }) => {
+      receive?.({ failure: { message, exitCode, kind } })
+      return exitCode
+    })
+    return {
+      pid: process.pid,
+      exited,
+      onMessage: (receiver) => void (receive = receiver),
+      disconnect: () => void (receive = undefined),
+      terminate: () => context.signal('SIGTERM'),
+    }
   }
+}
+
+/** A process that sends these messages, and ends. */
+function ending(outcome: number | string, ...messages): SpawnBroker {
+  return () => ({
+    pid: 1,
+    exited: Promise.resolve(outcome),
+    onMessage: (receive) => messages.forEach(receive),
+    disconnect() {},
+    terminate() {},
+  })
 }
 
 function startDetached(spawn = spawnerOf(readyBroker), context = contextOnDisk(), memory = false) {
@@ -96,9 +118,11 @@ test('prints why the start failed and passes on the exit code', async () => {
     log.info('Loading')
     throw new StartFailure('Port 1 is taken.\nChoose another.', 2)
   }
-  expect(await startDetached(spawnerOf(failing), context)).toBe(2)
+  await expect(startDetached(spawnerOf(failing), context)).rejects.toMatchObject({
+    message: 'Port 1 is taken.\nChoose another.',
+    exitCode: 2,
+  })
   expect(context.printed.out).toMatch(/Loading\n$/)
-  expect(context.printed.error).toBe('samsa: Port 1 is taken.\nChoose another.\n')
   // Neither the log file nor the error in it affects the next start.
   const next = contextOnDisk()
   expect(await startDetached(undefined, next)).toBe(0)
@@ -106,8 +130,10 @@ test('prints why the start failed and passes on the exit code', async () => {
 })
 
 test('reports a broker that dies without a message', async () => {
-  const killed: SpawnBroker = () => ({ pid: 1, exited: Promise.resolve('SIGKILL'), terminate() {} })
-  await expect(startDetached(killed)).rejects.toThrow(/exited before it was ready \(SIGKILL\)/)
+  await expect(startDetached(ending('SIGKILL'))).rejects.toThrow('before it was ready (SIGKILL)')
+  await expect(startDetached(ending(1, { error: 'TypeError: x' }))).rejects.toThrow(
+    '(TypeError: x)',
+  )
 })
 
 test('shows progress during a long start, and Ctrl-C stops the broker', async () => {
@@ -185,20 +211,36 @@ test.each(['/dev/stdin', '/dev/fd/63'])(
       environment: {},
       settingsAfter: async () => ({}),
     }
-    const exiting: SpawnBroker = () => ({ pid: 1, exited: Promise.resolve(0), terminate() {} })
-    await expect(detach(contextOnDisk(), options, exiting)).rejects.toThrow(`Cannot use ${file}`)
+    await expect(detach(contextOnDisk(), options, ending(0))).rejects.toThrow(`Cannot use ${file}`)
   },
 )
 
-test('does not append the log of a concurrent start to its own error', async () => {
-  const context = contextOnDisk()
-  const loser: SpawnBroker = (_words, _environment, logFile) => {
-    appendFileSync(logFile, 'samsa: Cannot listen.\n19:47:20.801 INFO  started\n\nSamsa is ready\n')
-    return { pid: 1, exited: Promise.resolve(1), terminate() {} }
-  }
-  expect(await startDetached(loser, context)).toBe(1)
-  expect(context.printed).toEqual({ out: '', error: 'samsa: Cannot listen.\n' })
+test('of concurrent starts, one starts the broker and all succeed', async () => {
+  let started = 0
+  const counted: StartBroker = (options) => (started++, readyBroker(options))
+  const contexts = Array.from({ length: 4 }, () => contextOnDisk())
+  const starts = contexts.map((context) => startDetached(spawnerOf(counted), context))
+  expect([await Promise.all(starts), started]).toEqual([[0, 0, 0, 0], 1])
+  expect(contexts.filter(({ printed }) => printed.out.includes('is ready after'))).toHaveLength(1)
+  expect(contexts.map(({ printed }) => printed.error).join('')).toBe('')
 })
+
+test('takes no lock, which the broker of a concurrent start may need at that moment', async () => {
+  const fs = nodeFileSystem()
+  const lock = vi.spyOn(fs, 'lock')
+  expect(await startDetached(undefined, contextOnDisk({ fs }))).toBe(0)
+  expect(lock).not.toHaveBeenCalled()
+})
+
+test.each(['directory-in-use', 'control-socket-taken'])(
+  'tries again if its broker fails with %s, and no other one has started',
+  async (name) => {
+    const loser = ending(1, { failure: { message: 'Any words.', exitCode: 1, kind: { name } } })
+    await expect(startDetached(loser)).rejects.toThrow('Any words.')
+    const spawners = [loser, loser, loser, spawnerOf(readyBroker)]
+    expect(await startDetached((...values) => spawners.shift()!(...values))).toBe(0)
+  },
+)
 
 test.each([
   { KAFKA_COMPRESSION_TYPE: 'none' },

@@ -132,7 +132,8 @@ test('commands insist on a broker in memory only if it was killed, or has data o
   }
   // This runs no command, because that would reach a real broker on port 9092.
   const { data } = await runAndStop(['--memory'])
-  expect(fs.readFileSync(path.join(data, '.samsa-address'), 'utf8')).toBe('')
+  const record = JSON.parse(fs.readFileSync(path.join(data, '.samsa-broker'), 'utf8'))
+  expect(record).toEqual({ ports: { port: expect.any(Number) }, isProject: true })
 
   const killed = await started(folder, ['--memory'])
   process.kill(killed.pid, 'SIGKILL')

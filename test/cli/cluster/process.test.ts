@@ -4,9 +4,12 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { pause } from '../../../base/clock.ts'
+import { silentLogger } from '../../../base/logger.ts'
 import { runningApache } from '../../../src/cli/cluster/apache-process.ts'
 import { pidFile, settingsFile } from '../../../src/cli/cluster/plan.ts'
-import { reasonIn, startProcess, stopOrphanedNodes } from '../../../src/cli/cluster/process.ts'
+import { startProcess, stopOrphanedNodes } from '../../../src/cli/cluster/process.ts'
+import { problemReporter } from '../../../src/cli/start/launcher-reports.ts'
+import { loadConfig } from '../../../src/config/load.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
@@ -67,40 +70,66 @@ test.for([
   expect(await ended).toBe(signal)
 })
 
-test.each([
-  ['samsa: Port 9093 is taken: choose another.\n', /^Port 9093 is taken\. .* another --port\.$/],
-  ['samsa: num.partitions is x.\n', /^num\.partitions is x\.$/],
-  [
-    'x\nError: ENOTSUP\n    at f (a.js:1)\n\nNode.js v20.1.0\n',
-    /^Error: ENOTSUP; see node2\.log\.$/,
-  ],
-  [
-    '1 WARN  controller 3 rejected a fetch\n2 WARN  denied an inter-node request.\nsamsa: Could not register this broker.\n',
-    /this broker\.\n.*: denied an inter-node request\.\nSee node2\.log\.$/,
-  ],
-  ['12:00:00.000 INFO  started\n', /^see node2\.log\.$/],
-])('extracts the exit reason from the last output of a process: %j', (text, reason) => {
-  expect(reasonIn(text, 'node2.log')).toMatch(reason)
-})
-
-test("repeats a node's first truncations of committed records in the terminal", async () => {
+/** Runs `source` as node 2, and returns why it has ended and what the launcher has printed. */
+async function runNode(source: string) {
   const cwd = scratchDirectory()
   const program = path.join(cwd, 'node.cjs')
-  writeFileSync(
-    program,
-    `for (let i = 0; i < 5; i++) process.send({ recordsLost: 'truncating t-' + i })
-    process.send('ready')
-    process.on('disconnect', () => process.exit())`,
-  )
+  writeFileSync(program, source)
   const { argv } = process
   process.argv = ['node', program]
   onTestFinished(() => void (process.argv = argv))
   const context = fakeContext({ fs: nodeFileSystem() })
-  await new Promise<unknown>((ended) => {
+  const why = await new Promise<string>((resolve) => {
+    const ended = (_, reason) => resolve(reason)
     const node = startProcess(context, cwd, 2, { ready: () => node.end(), ended })
   })
-  expect(context.printed.error.match(/Node 2: .*/g)).toEqual(
+  return { why, printed: context.printed.error }
+}
+
+test.each([
+  [
+    [{ failure: { message: 'Any words.', takenPort: { port: 9093, holder: 'process 7' } } }],
+    /^Port 9093 is taken\. Stop process 7, .* another --port\.$/,
+  ],
+  [[{ failure: { message: 'num.partitions is x.' } }], /^num\.partitions is x\.$/],
+  [[{ error: 'Error: ENOTSUP' }], /^Error: ENOTSUP; see .*node2\.log\.$/],
+  [
+    [{ obstacle: 'denied' }, { obstacle: 'denied' }, { failure: { message: 'Not registered.' } }],
+    /^Not registered\.\nEarlier warning: denied\nSee .*node2\.log\.$/,
+  ],
+  [[], /^see .*node2\.log\.$/],
+])('takes the exit reason from the messages %j, and not from the log', async (messages, reason) => {
+  const { why } = await runNode(`console.log('samsa: Port 1 is taken')
+    for (const message of ${JSON.stringify(messages)}) process.send(message)`)
+  expect(why).toMatch(reason)
+})
+
+test("repeats a node's first truncations of committed records in the terminal", async () => {
+  const { printed } = await runNode(
+    `for (let i = 0; i < 5; i++) process.send({ recordsLost: 'truncating t-' + i })
+    process.send('ready')
+    process.on('disconnect', () => process.exit())`,
+  )
+  expect(printed.match(/Node 2: .*/g)).toEqual(
     [0, 1, 2].map((index) => `Node 2: truncating t-${index}`),
   )
-  expect(context.printed.error.match(/more\s+such\s+warnings/g)).toHaveLength(1)
+  expect(printed.match(/more\s+such\s+warnings/g)).toHaveLength(1)
+})
+
+test('a node reports its errors, and its warnings until it is ready', () => {
+  const told: unknown[] = []
+  const environment = { NODE_OF_CLUSTER: 'c' }
+  const context = fakeContext({ environment, tellLauncher: (message) => void told.push(message) })
+  const config = loadConfig({ set: ['log.dirs=c/node2'] })
+  const { log, ready } = problemReporter({ context, config, log: silentLogger, token: undefined })
+  log.warn('truncated', { file: 'c/node2/t-0/0.log' })
+  log.warn('no TLS')
+  ready()
+  log.warn('later')
+  log.error('fatal')
+  expect(told).toEqual([
+    { recordsLost: 'truncated file=c/node2/t-0/0.log' },
+    { obstacle: 'no TLS' },
+    { error: 'fatal' },
+  ])
 })

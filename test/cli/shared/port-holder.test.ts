@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { expect, onTestFinished, test } from 'vitest'
 import { runCommand } from '../../../src/cli/commands.ts'
 import { localPrograms } from '../../../src/platform/programs.ts'
-import { portHolderLine } from '../../../src/cli/shared/port-holder.ts'
+import { takenPortOf } from '../../../src/cli/shared/port-holder.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { firstOutput } from '../../support/source-process.ts'
@@ -39,5 +39,5 @@ test.each([
   })
   for (const file of ['/my tools/node', '/my old app/a.js']) context.addFile(file, '')
   const failure = new StartFailure('', 1, { code: 'EADDRINUSE', port: 9 })
-  expect(await portHolderLine(context, failure)).toBe(`Port 9 is held by process 7 (${shown}).\n`)
+  expect(await takenPortOf(context, failure)).toEqual({ port: 9, holder: `process 7 (${shown})` })
 })

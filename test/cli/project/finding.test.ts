@@ -1,0 +1,96 @@
+// Commands find the project's broker, in the foreground and in the background alike.
+import fs from 'node:fs'
+import path from 'node:path'
+import { beforeEach, expect, test, vi } from 'vitest'
+import { isAlive } from '../../../src/platform/signals.ts'
+import { fullTest } from '../../support/full-test.ts'
+import { skipWithout } from '../../support/platform.ts'
+import { repository } from './harness.ts'
+
+beforeEach((context) => skipWithout(context, 'signals'))
+
+const FREE = ['--no-console', '--port=0']
+const FILE = 'port: 0\nno-console: true\n'
+const PATIENCE = { timeout: 100_000 }
+
+test('a scratch broker in a subfolder hides the one above it only while it runs', async () => {
+  const { ok, foreground, status } = await repository({ 'sub/main.js': '' })
+  await ok(['start', '--detach', ...FREE])
+  const outer = await status()
+  const { pid, exited } = await foreground(['--memory', ...FREE], { folder: 'sub' })
+  expect((await status('sub')).pid).toBe(pid)
+  process.kill(pid!, 'SIGKILL')
+  await exited
+  expect((await status('sub')).pid).toBe(outer.pid)
+  expect(await ok('ready', { folder: 'sub' })).toContain(outer.bootstrapServers)
+})
+
+fullTest('a second stop in a subfolder leaves the broker above it running', async () => {
+  const { ok, status } = await repository({ 'sub/main.js': '' })
+  await ok(['start', '--detach', ...FREE])
+  await ok(['start', '--detach', '--memory', ...FREE], { folder: 'sub' })
+  await ok('stop', { folder: 'sub' })
+  expect(await ok('stop', { folder: 'sub' })).toContain('No broker is running')
+  expect((await status()).state).toBe('running')
+})
+
+fullTest('commands insist on a stopped broker that ran in the foreground', async () => {
+  const { run, foreground } = await repository()
+  const { port, end } = await foreground(FREE)
+  await end()
+  await (await foreground(['--memory', ...FREE])).end()
+  expect((await run('topics')).error).toContain(`is stopped. It listened at localhost:${port}`)
+})
+
+fullTest('with data-dir, a background broker stops when samsa-data is deleted', async () => {
+  const { root, ok, status } = await repository({ 'samsa.yaml': `${FILE}data-dir: var` })
+  await ok('start --detach')
+  await ok('topics create kept')
+  const { pid } = await status()
+  fs.rmSync(path.join(root, 'samsa-data'), { recursive: true })
+  await vi.waitUntil(() => !fs.existsSync(path.join(root, 'var/.samsa-lock')), PATIENCE)
+  await ok('start --detach')
+  expect([await ok('topics'), (await status()).pid === pid]).toEqual(['kept\n', false])
+})
+
+fullTest.each(['data-dir: var', 'memory: true'])(
+  'with %s, stop finds a foreground broker after samsa-data is deleted',
+  async (line) => {
+    const { root, ok, foreground, status } = await repository({ 'samsa.yaml': FILE + line })
+    const { pid } = await foreground()
+    fs.renameSync(path.join(root, 'samsa-data'), path.join(root, 'deleted'))
+    await vi.waitFor(async () => expect((await status()).pid).toBe(pid), PATIENCE)
+    await ok('stop')
+    await vi.waitUntil(() => !isAlive(pid!), PATIENCE)
+  },
+)
+
+fullTest('if no socket can be created, the advice keeps the project', async () => {
+  const { root, write, run, ok, foreground } = await repository({ 'samsa.yaml': FILE })
+  write(
+    'no-sockets.cjs',
+    `const { Server } = require('node:net'), { listen } = Server.prototype
+    Server.prototype.listen = function (address, ...rest) {
+      if (!String(address).endsWith('.samsa-control')) return listen.call(this, address, ...rest)
+      process.nextTick(() => this.emit('error', Object.assign(new Error(), { code: 'ENOTSUP' })))
+    }`,
+  )
+  const env = { NODE_OPTIONS: `--require "${path.join(root, 'no-sockets.cjs')}"` }
+  const { error } = await run('start --detach', { env })
+  expect(error).toMatch(/ENOTSUP.* start' in the foreground, or move the project/)
+  expect(error).not.toContain('--data-dir')
+  const { port } = await foreground([], { env })
+  expect(await ok('env')).toContain(`localhost:${port}`)
+})
+
+fullTest('a command that deletes names the broker, unless -b or samsa.yaml chose it', async () => {
+  const { write, run, foreground } = await repository()
+  const { port } = await foreground(['--memory', ...FREE, '--topic=t'])
+  const named = `Using the broker at localhost:${port}.\n`
+  for (const line of ['topics empty t', 'groups delete g'])
+    expect((await run(line)).error).toContain(named)
+  for (const line of ['topics list', `topics empty t -b localhost:${port}`])
+    expect((await run(line)).error).not.toContain(named)
+  write('samsa.yaml', FILE)
+  expect(await run('topics delete t')).toMatchObject({ code: 0, error: '' })
+})
