@@ -1,0 +1,38 @@
+// Runs the guide's command that checks a branch's seed against the seed of the main branch.
+import { expect, test } from 'vitest'
+import { readManual } from '../../support/manual.ts'
+import { samsaProgram } from '../../support/samsa-process.ts'
+import { FREE_PORTS, repository } from '../project/harness.ts'
+
+const ID = { name: 'id', type: 'int' }
+
+function checkout(folder: string, ...fields: object[]): Record<string, string> {
+  return {
+    [`${folder}/samsa.yaml`]: FREE_PORTS,
+    [`${folder}/seed/seed.yaml`]:
+      'topics: { orders: { records: orders.jsonl } }\nschemas: { orders-value: order.avsc }',
+    [`${folder}/seed/orders.jsonl`]: '{"value":{"id":1}}\n',
+    [`${folder}/seed/order.avsc`]: JSON.stringify({ type: 'record', name: 'Order', fields }),
+  }
+}
+
+test.each([
+  ['no change', [ID], /^/, true],
+  ['a field with a default', [ID, { name: 'n', type: 'int', default: 0 }], /orders-value/, true],
+  ['a narrower type', [ID], /is not BACKWARD compatible/, false, 'long'],
+])('%s', async (_, fields, message, passes, typeOnMain = 'int') => {
+  const { run } = await repository({
+    ...checkout('main', { ...ID, type: typeOnMain }),
+    ...checkout('branch', ...fields),
+  })
+  const guide = readManual('docs/add-ons/schema-registry.md')
+  const [, flags, command] = /^samsa (run --no-project .*) samsa (.*)$/m.exec(guide)!
+  const words = [
+    ...flags!.split(' '),
+    process.execPath,
+    await samsaProgram(),
+    ...command!.split(' '),
+  ]
+  const { code, out, error } = await run(words, { folder: 'branch' })
+  expect([code === 0, out + error]).toEqual([passes, expect.stringMatching(message)])
+})
