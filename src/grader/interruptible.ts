@@ -13,10 +13,7 @@ export async function interruptible<T>(
   void context.stopSignal().then(() => controller.abort())
   // A second Ctrl-C must not abort the cleanup, because the program's own process group gets no
   // signal from the terminal.
-  const releaseSignals = forwardSignals(process.platform, process, {
-    isOnTerminal: false,
-    signal: () => undefined,
-  })
+  const releaseSignals = forwardSignals(process.platform, process, () => undefined)
   try {
     return await work(controller.signal)
   } catch (error) {

@@ -36,22 +36,20 @@ export function signalChild(child: ChildProcess, signal: NodeJS.Signals): void {
   if (child.pid !== undefined && isRunning) signalTo(child.pid, signal)
 }
 
-/** Keeps this process alive through the signals that end a foreground command, and forwards those
- * that the command does not receive itself. Returns a function that removes the handlers. */
+/** Keeps this process alive through the signals that end a foreground command, and passes them
+ * to `forward`, except on Windows. Returns a function that removes the handlers. */
 export function forwardSignals(
   platform: NodeJS.Platform,
   source: Pick<NodeJS.EventEmitter, 'on' | 'off'>,
-  command: { readonly isOnTerminal: boolean; readonly signal: (name: NodeJS.Signals) => void },
+  forward: (name: NodeJS.Signals) => void,
 ): () => void {
   const names: readonly NodeJS.Signals[] = hasSignals(platform)
     ? ['SIGINT', 'SIGTERM', 'SIGHUP']
     : ['SIGINT', 'SIGBREAK', 'SIGHUP']
   const handlers = names.map((name) => {
-    // A terminal sends Ctrl-C to the command too, and a second one would abort its cleanup. A
-    // Windows console sends all of its events to every attached process.
-    const isReceived = !hasSignals(platform) || (name === 'SIGINT' && command.isOnTerminal)
     const handler = (): void => {
-      if (!isReceived) command.signal(name)
+      // A Windows console sends all of its events to every attached process.
+      if (hasSignals(platform)) forward(name)
     }
     source.on(name, handler)
     return { name, handler }

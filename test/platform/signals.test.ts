@@ -73,15 +73,13 @@ test('a child is signalled by its pid until it has exited', async () => {
 })
 
 test.each([
-  ['linux', true, ['SIGTERM', 'SIGHUP']],
-  ['darwin', false, ['SIGINT', 'SIGTERM', 'SIGHUP']],
-  ['win32', true, []],
-  ['win32', false, []],
-] as const)('on %s (terminal: %s), forwards %j', (platform, isOnTerminal, expected) => {
+  ['darwin', ['SIGINT', 'SIGTERM', 'SIGHUP']],
+  ['win32', []],
+] as const)('on %s, forwards %j', (platform, expected) => {
   const source = new EventEmitter()
   const forwarded: string[] = []
   const signal = (name: string): void => void forwarded.push(name)
-  const stop = forwardSignals(platform, source, { isOnTerminal, signal })
+  const stop = forwardSignals(platform, source, signal)
   const handled = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK'].filter((name) => source.emit(name))
   expect(forwarded).toEqual(expected)
   expect(handled).toEqual(expect.arrayContaining(['SIGINT', 'SIGHUP']))

@@ -3,13 +3,13 @@
 import type { ChildProcess } from 'node:child_process'
 import { constants } from 'node:os'
 import process from 'node:process'
-import tty from 'node:tty'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Environment } from '../../config/environment.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { terminateOnParentExit } from '../../platform/orphan-guard.ts'
-import { forwardSignals } from '../../platform/signals.ts'
+import { forwardSignals, hasSignals, signalChild } from '../../platform/signals.ts'
 import { commandSpawner } from '../../platform/spawn.ts'
+import { watchTerminalSignals } from '../../platform/terminal-signals.ts'
 import { whenNpmExits } from './process-life.ts'
 import {
   terminateProcessTree,
@@ -58,12 +58,12 @@ export async function runProgram(
   }
   // After Ctrl-C, the command is already cleaning up, and SIGTERM would abort that.
   process.once('SIGINT', stopWatchingNpm)
-  const stopForwarding = forwardSignals(platform, process, {
-    isOnTerminal: tty.isatty(0),
-    signal: (name) => {
-      if (interrupting === undefined) interrupting = interruptProcessTree(child, name, reportWait)
-      else void signalProcessTree(child, name)
-    },
+  const stopForwarding = forwardOnce(platform, (name) => {
+    // SIGQUIT need not end a program. Java prints its threads.
+    if (name === 'SIGQUIT') signalChild(child, name)
+    else if (interrupting === undefined)
+      interrupting = interruptProcessTree(child, name, reportWait)
+    else void signalProcessTree(child, name)
   })
   let ending: Promise<void> | undefined
   const end = (): void => {
@@ -84,6 +84,26 @@ export async function runProgram(
     await ending
     await interrupting
     stopForwarding()
+  }
+}
+
+/**
+ * Keeps this process alive through signals, and passes on those that the terminal has not sent to
+ * the program too. Returns a function that ends this.
+ */
+function forwardOnce(platform: NodeJS.Platform, forward: (name: NodeJS.Signals) => void) {
+  const terminal = watchTerminalSignals(platform)
+  const signal = async (name: NodeJS.Signals): Promise<void> => {
+    const hasKey = name === 'SIGINT' || name === 'SIGQUIT'
+    if (!hasKey || !(await terminal.hasReachedGroup())) forward(name)
+  }
+  const stop = forwardSignals(platform, process, (name) => void signal(name))
+  const onQuit = (): void => void signal('SIGQUIT')
+  if (hasSignals(platform)) process.on('SIGQUIT', onQuit)
+  return (): void => {
+    stop()
+    process.off('SIGQUIT', onQuit)
+    terminal.close()
   }
 }
 
