@@ -1,6 +1,7 @@
 // `samsa logs` prints the log messages of a background broker, also after it has stopped.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { declaredFolder } from '../../project/folder.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { DIRECTORY_OPTION, selectedDirectory } from './directory.ts'
@@ -62,6 +63,12 @@ export async function logs(context: CommandContext, words: readonly string[]): P
       `There is no broker log in ${directory}. Only 'samsa start --detach' writes one. Select ` +
         "another directory with --data-dir, or use 'samsa log' for the log files of partitions.",
     )
+  }
+  // A cloned repository can have a link to any file in place of the log.
+  const folder = options['data-dir'] === undefined ? declaredFolder(context) : undefined
+  if (folder !== undefined) {
+    const { rejectEscapingLinks } = await import('../../project/limits.ts')
+    rejectEscapingLinks(context, folder, directory)
   }
   const reader = new LogReader(context.fs, directory)
   try {

@@ -254,12 +254,20 @@ class BrokerServer {
   #recordPresence(): void {
     const { pid } = process
     if (this.#ready === undefined) return this.#record({ pid, running: undefined })
-    const { bootstrapServers, clusterId, schemaRegistryUrl, mqttUrl } = this.#ready.details
+    const { bootstrapServers, clusterId, schemaRegistryUrl, registryNeedsLogin, mqttUrl } =
+      this.#ready.details
     const hasSocket = this.#access !== 'denied'
     this.#record({
       pid,
       ports: this.#ready.ports,
-      running: { bootstrapServers, clusterId, schemaRegistryUrl, mqttUrl, hasSocket },
+      running: {
+        bootstrapServers,
+        clusterId,
+        schemaRegistryUrl,
+        registryNeedsLogin,
+        mqttUrl,
+        hasSocket,
+      },
       ...(!isScratch(this.#broker) && { isProject: true, lastAddress: bootstrapServers }),
     })
   }

@@ -9,6 +9,7 @@ import { withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import {
   expecting,
+  explainRegistryLogin,
   onceStarted,
   readyProjectBroker,
   RUN_REGISTRY,
@@ -95,6 +96,7 @@ async function targetsOf(context: CommandContext): Promise<ClientTargets> {
   }
   if (broker.clusterId !== undefined)
     await withClient(expecting(context, broker), broker.servers, () => Promise.resolve())
+  explainRegistryLogin(context, broker, (url) => `give your application the URL ${url}`)
   return targets(broker.servers, broker.registryUrl, broker.mqttUrl)
 }
 

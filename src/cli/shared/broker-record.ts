@@ -25,7 +25,7 @@ export interface BrokerRecord {
 
 export interface RecordedBroker extends Pick<
   BrokerDetails,
-  'bootstrapServers' | 'clusterId' | 'schemaRegistryUrl' | 'mqttUrl'
+  'bootstrapServers' | 'clusterId' | 'schemaRegistryUrl' | 'registryNeedsLogin' | 'mqttUrl'
 > {
   readonly hasSocket: boolean
 }

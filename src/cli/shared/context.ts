@@ -120,6 +120,7 @@ export interface BrokerDetails {
   readonly mqttAddress: string | undefined
   readonly mqttUrl: string | undefined
   readonly schemaRegistryUrl: string | undefined
+  readonly registryNeedsLogin: boolean | undefined
   readonly restProxyUrl: string | undefined
   readonly controlUrl: string | undefined
   readonly consoleUrl: string | undefined

@@ -10,6 +10,7 @@ import type { Environment } from '../../config/environment.ts'
 import { type CommandDeclaration, parseArguments, splitList } from './arguments.ts'
 import { withCommandConfig } from './command-config.ts'
 import type { CommandContext } from './context.ts'
+import { notice } from './notice.ts'
 import { lastAddresses, type ProjectBroker, projectBroker } from './project-broker.ts'
 import { projectDirectory } from './project-folder.ts'
 import { declaredFolder } from '../../project/folder.ts'
@@ -196,7 +197,21 @@ export async function ownRegistryUrl(
     throw error
   })
   const isChosen = broker?.state === 'running' && overlaps(context, servers, broker.servers)
-  return isChosen ? broker.registryUrl : undefined
+  if (!isChosen) return undefined
+  explainRegistryLogin(context, broker, (url) => `pass --schema-registry ${url}`)
+  return broker.registryUrl
+}
+
+/** A registry is as protected as the broker's SASL listener, even if clients use another one. */
+export function explainRegistryLogin(
+  { error }: CommandContext,
+  { registryUrl, registryNeedsLogin }: ProjectBroker & { readonly state: 'running' },
+  remedy: (url: string) => string,
+): void {
+  if (registryUrl === undefined || !registryNeedsLogin) return
+  const url = registryUrl.replace('://', '://USER:PASSWORD@')
+  const reason = 'The schema registry needs a Kafka user, because the broker has a SASL listener.'
+  error(notice(`${reason} To log in, ${remedy(url)}`))
 }
 
 /** Whether two lists of servers share an address. All names of this machine count as one. */

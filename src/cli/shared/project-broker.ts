@@ -14,7 +14,7 @@ import {
   requestStatus,
 } from './background-control.ts'
 import { isAnswering, readRecord, type RecordedBroker } from './broker-record.ts'
-import type { CommandContext } from './context.ts'
+import type { BrokerDetails, CommandContext } from './context.ts'
 import { CLUSTER_DIRECTORY, CLUSTER_PLAN, findProject } from './project-folder.ts'
 import { declaredFolder, exists } from '../../project/folder.ts'
 import { withProgress } from './with-progress.ts'
@@ -24,6 +24,7 @@ export type ProjectBroker = { readonly directory: string; readonly isDetached?: 
       readonly state: 'running'
       readonly servers: string
       readonly registryUrl?: string | undefined
+      readonly registryNeedsLogin?: boolean | undefined
       readonly mqttUrl?: string | undefined
       /** Set if the addresses come from a file. A command must then check the cluster's ID. */
       readonly clusterId?: string
@@ -114,10 +115,10 @@ async function startedBroker(
     const { running } = readRecord(context, directory)
     return running?.hasSocket === false ? recordedBroker(directory, running) : undefined
   }
-  const { bootstrapServers: servers, schemaRegistryUrl: registryUrl, mqttUrl } = status
+  const { bootstrapServers: servers } = status
   const found = { directory, isDetached: !status.isForeground }
   if (servers === undefined) return { ...found, state: 'starting' }
-  return { ...found, state: 'running', servers, registryUrl, mqttUrl }
+  return { ...found, state: 'running', servers, ...addOnsOf(status) }
 }
 
 async function recordedBroker(
@@ -125,8 +126,12 @@ async function recordedBroker(
   recorded: RecordedBroker,
 ): Promise<ProjectBroker | undefined> {
   if (!(await isAnswering(recorded))) return undefined
-  const { bootstrapServers: servers, schemaRegistryUrl: registryUrl, mqttUrl, clusterId } = recorded
-  return { directory, state: 'running', servers, registryUrl, mqttUrl, clusterId }
+  const { bootstrapServers: servers, clusterId } = recorded
+  return { directory, state: 'running', servers, clusterId, ...addOnsOf(recorded) }
+}
+
+function addOnsOf({ schemaRegistryUrl, registryNeedsLogin, mqttUrl }: Partial<BrokerDetails>) {
+  return { registryUrl: schemaRegistryUrl, registryNeedsLogin, mqttUrl }
 }
 
 async function cluster(

@@ -128,6 +128,7 @@ export function detailsOf(
     mqttAddress: mqtt && `${formatHost(mqtt.host)}:${mqtt.port}`,
     mqttUrl,
     schemaRegistryUrl: registry?.url,
+    registryNeedsLogin: registry?.needsLogin,
     restProxyUrl: proxy,
     controlUrl: control && `http://localhost:${control.port}`,
     consoleUrl: consolePort === undefined ? undefined : `http://localhost:${consolePort}`,

@@ -47,6 +47,12 @@ export async function planStart(
 ): Promise<StartPlan> {
   const parsed = parseArguments(startDeclaration, words)
   const { options: typed } = parsed
+  if (/\.ya?ml$/.test(parsed.operands[0] ?? '')) {
+    throw usageFailure(
+      `${parsed.operands[0]} is not a properties file. To use a project's samsa.yaml, run ` +
+        "'samsa start' in its folder, without the file's name.",
+    )
+  }
   const project = await projectFileFor(context, parsed)
   const options = { ...typed, ...(project && optionsFrom(project, typed)) }
   const sources = { options, propertiesFile: parsed.operands[0], project }

@@ -22,6 +22,7 @@ import { storedTls } from '../shared/stored-tls.ts'
 
 export interface RegistryEndpoint {
   readonly url: string
+  readonly needsLogin: boolean
   /** Starts serving requests, including queued ones. `listener` is the broker's client listener. */
   serve(listener: Address): StartedRegistry
   /** Call it after `serve`. Returns undefined if the console can use `url`. */
@@ -48,11 +49,8 @@ export async function takeRegistryPort(
   const network = await context.network()
   const usedIds = await environment.usedIds?.schemas()
   const rejected = rejectionLogger(context.clock, log, 'a schema registry client')
-  const guard = registryGuard(
-    listener,
-    { context, config, rejected, parts: () => own.parts() },
-    OPTION,
-  )
+  const guarded = { context, config, rejected, parts: () => own.parts() }
+  const guard = registryGuard(listener, guarded, OPTION)
   const scheme = guard.tls === undefined ? 'http' : 'https'
   const address = { host: addOnHost(config, listener), port: number }
   const ownName = network.hostName
@@ -68,6 +66,7 @@ export async function takeRegistryPort(
   }
   return {
     url,
+    needsLogin: listener.protocol.startsWith('SASL'),
     serve(forClients) {
       const parts = own.parts()!
       parts.certificates?.watch(listener.name, (tls) => port.listening.renew?.(tls))

@@ -309,6 +309,10 @@ describe('without a running broker', () => {
   })
 })
 
+test('samsa.yaml is not read as a properties file', async () => {
+  await expect(plan('port: 1', ['samsa.yaml'])).rejects.toThrow("without the file's name")
+})
+
 describe('samsa init', () => {
   async function init(files: Record<string, string>) {
     const context = fakeContext()

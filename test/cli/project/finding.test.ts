@@ -94,3 +94,40 @@ fullTest('a command that deletes names the broker, unless -b or samsa.yaml chose
   write('samsa.yaml', FILE)
   expect(await run('topics delete t')).toMatchObject({ code: 0, error: '' })
 })
+
+fullTest('commands say how to log in to a registry that a second listener protects', async () => {
+  const { run, ok, status } = await repository({
+    'samsa.yaml': `${FILE}schema-registry-port: 0
+seed: seed
+set:
+  listeners: PLAINTEXT://localhost:0,APP://127.0.0.1:0
+  listener.security.protocol.map: PLAINTEXT:PLAINTEXT,APP:SASL_PLAINTEXT
+  sasl.enabled.mechanisms: SCRAM-SHA-256
+  listener.name.app.scram-sha-256.sasl.jaas.config: org.apache.kafka.common.security.scram.ScramLoginModule required;`,
+    'seed/seed.yaml':
+      'topics: {t: {records: [{value: 7}]}}\nschemas: {t-value: t.avsc}\nusers: {app: {password: pw}}',
+    'seed/t.avsc': '"int"',
+  })
+  await ok('start --detach')
+  const url = (await status()).schemaRegistryUrl.replace('//', '//USER:PASSWORD@')
+  expect((await run('env')).error).toContain(url)
+  for (const line of ['schemas list', 'consume t --from-beginning', 'export copy']) {
+    const { code, error } = await run(line)
+    expect([code, error]).toEqual([1, expect.stringMatching(`--schema-registry\\s+${url}`)])
+    const advised = `${line} --schema-registry ${url.replace('USER:PASSWORD', 'app:pw')}`
+    expect(await run(advised)).toMatchObject({
+      code: 0,
+      error: expect.not.stringContaining('log in'),
+    })
+  }
+})
+
+fullTest('logs follows no link out of the project', async () => {
+  const files = { 'app/samsa.yaml': FILE, 'app/samsa-data/.keep': '', private: 'secret\n' }
+  const { root, run } = await repository(files)
+  fs.symlinkSync('../../private', path.join(root, 'app/samsa-data/samsa.log'))
+  expect(await run('logs', { folder: 'app' })).toMatchObject({
+    out: '',
+    error: expect.stringContaining('is a link'),
+  })
+})
