@@ -174,6 +174,17 @@ class TestKafkaTest {
   }
 
   @Test
+  void aWaitWithoutAPredicateSkipsWhatTheFixtureWroteBeforeTheTest() {
+    kafka.produce("invoices", "earlier");
+    kafka.control().startTest("junit");
+    Checks.assertFails(
+        WaitTimeoutException.class, "No new record", () -> kafka.waitFor("invoices", BRIEFLY));
+    kafka.produce("invoices", "own");
+    assertEquals("own", kafka.waitFor("invoices").value());
+    kafka.control().leaveTest();
+  }
+
+  @Test
   void aWaitWithoutAPredicateReturnsTheNextRecord() {
     List.of("a", "b").forEach(value -> kafka.produce("invoices", value));
     kafka.waitFor("invoices", record -> "b".equals(record.value()));
