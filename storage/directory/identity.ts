@@ -21,6 +21,8 @@ export const ERASED = '.samsa-erased'
 export const USED_PRODUCER_IDS = '.samsa-producer-ids'
 /** The schema of each ID that the project's registry has given out. */
 export const USED_SCHEMA_IDS = '.samsa-schema-ids'
+/** The hashes and counts of the seed's records, as JSON. */
+export const SEED_OUTLINE = '.samsa-seed'
 export const CLEAN_SHUTDOWN = '.kafka_cleanshutdown'
 /** An empty file in the directory of a partition that failed to open because it is damaged. */
 export const DAMAGE_MARKER = 'samsa.damaged'

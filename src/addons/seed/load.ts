@@ -18,6 +18,7 @@ import { hasCopies } from './copied-partitions.ts'
 import { CopiedSchemas } from './copied-schemas.ts'
 import { type Field, parseYaml, suggestion } from './field.ts'
 import { SeedFolder, textOfFile } from './folder.ts'
+import type { SeedInputs } from './inputs.ts'
 import { fitsPartitions, splitByPartition } from './partitioning.ts'
 import { RecordLoader, type TopicRules } from './record-loader.ts'
 import { rejectSourceFields } from './record-source.ts'
@@ -37,6 +38,8 @@ export interface LoadOptions {
   readonly signal?: AbortSignal | undefined
   /** Returns the value of a broker configuration key, or undefined if it has its default. */
   readonly brokerSetting?: (name: string) => string | undefined
+  /** Collects the files and broker settings on which the result depends. */
+  readonly inputs?: SeedInputs
   /** Called for each problem that does not prevent loading. */
   readonly warn?: (message: string) => void
   /** Called periodically with a progress message while a large number of records is read. */
@@ -68,8 +71,13 @@ const INTERNAL_TOPICS =
  */
 export async function loadSeed(options: LoadOptions): Promise<Seed> {
   const warn = (message: string): void => options.warn?.(printableLines(message))
+  const brokerSetting = (name: string): string | undefined => {
+    const value = options.brokerSetting?.(name)
+    options.inputs?.addSetting(name, value)
+    return value
+  }
   try {
-    return await readSeed({ ...options, warn })
+    return await readSeed({ ...options, warn, brokerSetting })
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
     // The message can quote the files, and test runners print it as it is.
@@ -78,7 +86,7 @@ export async function loadSeed(options: LoadOptions): Promise<Seed> {
 }
 
 async function readSeed(options: LoadOptions): Promise<Seed> {
-  const folder = new SeedFolder(options.fs, options.directory, options.warn)
+  const folder = new SeedFolder(options.fs, options.directory, options)
   const manifest = folder.manifest()
   const root = await parseYaml(manifest.path, textOfFile(manifest))
   const sections = root.fields(SECTIONS, ANCHOR_SECTION)

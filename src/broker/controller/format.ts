@@ -20,6 +20,7 @@ import {
   readCleanShutdown,
   readMetaProperties,
   removeCleanShutdown,
+  SEED_OUTLINE,
   USED_PRODUCER_IDS,
   USED_SCHEMA_IDS,
   writeMetaProperties,
@@ -230,7 +231,7 @@ const ALLOWED_FILES = new Set([
   `${CLEAN_SHUTDOWN}.tmp`,
   RESERVE_FILE,
   ...BACKGROUND_FILES,
-  ...[USED_PRODUCER_IDS, USED_SCHEMA_IDS].flatMap((name) => [name, `${name}.tmp`]),
+  ...[SEED_OUTLINE, USED_PRODUCER_IDS, USED_SCHEMA_IDS].flatMap((name) => [name, `${name}.tmp`]),
   // Placeholders for version control, and files that file managers and file systems create.
   '.gitkeep',
   '.keep',

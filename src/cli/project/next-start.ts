@@ -71,7 +71,7 @@ export async function planRelaunch(context: CommandContext, directory: string): 
   }
   // The start repeats the warnings.
   const log = { ...silentLogger, info: (message: string) => context.error(`${message}\n`) }
-  const { seeding } = await withSeed(ofStart, plan, log)
+  const { seeding } = await withSeed(ofStart, plan, log, { isCheck: true })
   rejectUnsupported(plan.config)
   checkListeners(context, staticLayers(plan.config))
   const running = status && { ...status, ports: launch!.ports, clientIds: launch!.clientIds }

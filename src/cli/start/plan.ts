@@ -119,10 +119,13 @@ export async function withSeed(
   context: CommandContext,
   plan: StartPlan,
   log: Logger,
+  { isCheck = false } = {},
 ): Promise<{ readonly plan: StartPlan; readonly seeding: Seeding | undefined }> {
   const { options, config, project } = plan
   const hasTopics = options.topic.length > 0 || Boolean(context.environment['KAFKA_CREATE_TOPICS'])
-  const environment = { context, config, log, resetCommand: project && 'samsa reset' }
+  const directory = project === undefined && options.memory ? undefined : plan.directory
+  const resetCommand = project && 'samsa reset'
+  const environment = { context, config, log, resetCommand, directory, isCheck }
   const seeding =
     options.seed === undefined && !hasTopics
       ? undefined

@@ -4,7 +4,11 @@
 // Otherwise a health check would pass too early, and an application could create a seeded topic
 // with other settings or write to it first.
 import { type Logger, silentLogger } from '../../../base/logger.ts'
+import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
+import { join } from '../../../storage/fs/path.ts'
+import type { SeedOutline } from '../../addons/seed/outline.ts'
 import { EMPTY_SEED, type Seed } from '../../addons/seed/seed.ts'
+import type { Client } from '../../client/client.ts'
 import type { CommandTarget } from '../../client/printed-command.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
@@ -14,29 +18,26 @@ import type { RestHandler } from '../../net/rest/exchange.ts'
 import { type ConnectionRouter, RoutedConnection } from '../../net/shared-port.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import type { SeedLog } from '../shared/background-control.ts'
-import type { CommandContext } from '../shared/context.ts'
 import { retentionSettings, seedCluster } from '../shared/servers/seeding.ts'
-import { parseTopicOption, topicsInEnvironment } from '../../addons/seed/topic-option.ts'
+import { exists } from '../../project/folder.ts'
 import { type OwnBroker, toOwnCluster } from './own-broker.ts'
+import {
+  type LoadedSeed,
+  type LoaderEnvironment,
+  loadSeedOf,
+  type SeedFlags,
+} from './seed-loader.ts'
+import { readOutline, saveOutline } from './seed-outline.ts'
 import { markAsSeeded } from './seeded-directory.ts'
 import type { UsedIds } from './used-ids.ts'
 
-interface SeedFlags {
-  readonly seed: string | undefined
-  readonly topic: readonly string[]
-  readonly memory: boolean
-  readonly 'control-port': string | undefined
-  readonly 'schema-registry-port': string | undefined
-}
-
-interface SeedingEnvironment {
-  readonly context: CommandContext
-  readonly config: BrokerConfig
-  readonly log: Logger
+interface SeedingEnvironment extends LoaderEnvironment {
   /** See ApplyOptions. */
   readonly resetCommand?: string | undefined
-  /** See LoadOptions. */
-  readonly signal?: AbortSignal
+  /** The directory of the seed's outline. Without it, only this process remembers the outline. */
+  readonly directory?: string | undefined
+  /** Whether the seed is only checked, so that no record is going to be written. */
+  readonly isCheck?: boolean
 }
 
 /** How the running broker is reached. */
@@ -51,7 +52,10 @@ const MAX_WAITING_CONNECTIONS = 1000
 const STOPPED = 'The broker was stopped during seeding. Start it again to resume.'
 
 export class Seeding {
-  readonly seed: Seed
+  /** The broker settings that the seed needs and the user has not chosen. */
+  readonly settings: readonly string[]
+  #first: LoadedSeed
+  #outline: SeedOutline | undefined
   #setRegistered!: () => void
   readonly #registered = new Promise<void>((resolve) => (this.#setRegistered = resolve))
   readonly #environment: SeedingEnvironment
@@ -65,9 +69,11 @@ export class Seeding {
   #ownBroker: OwnBroker | undefined
   #usedIds: UsedIds | undefined
 
-  private constructor(environment: SeedingEnvironment, seed: Seed, flags: SeedFlags) {
+  private constructor(environment: SeedingEnvironment, loaded: LoadedSeed, flags: SeedFlags) {
     this.#environment = environment
-    this.seed = seed
+    this.#first = loaded
+    this.#outline = loaded.outline
+    this.settings = settingsFor(loaded.seed, environment.config)
     this.#flags = flags
   }
 
@@ -76,7 +82,7 @@ export class Seeding {
     environment: SeedingEnvironment,
     flags: SeedFlags,
   ): Promise<Seeding | undefined> {
-    const { context, config, log, signal } = environment
+    const { context, config, directory, isCheck } = environment
     if (config.get('process.roles')?.includes('broker') === false) {
       // Ignore seed settings that are meant for the brokers, because the containers of one cluster
       // often share their environment variables and volumes.
@@ -84,38 +90,23 @@ export class Seeding {
       if (isShared && flags.topic.length === 0) return undefined
       throw usageFailure('--seed and --topic require a broker, but this node is only a controller.')
     }
-    const declared = [
-      ...topicsInEnvironment(context.environment),
-      ...flags.topic.map(parseTopicOption),
-    ]
-    let seed = EMPTY_SEED
-    if (flags.seed !== undefined) {
-      const { loadSeed } = await import('../../addons/seed/load.ts')
-      seed = await loadSeed({
-        fs: context.fs,
-        directory: flags.seed,
-        clock: context.clock,
-        signal,
-        brokerSetting: (name) => config.explicit.get(name),
-        warn: (message) => log.warn(message),
-        progress: (message) => log.info(message),
-      })
-    }
-    const hasRegistry = flags['schema-registry-port'] !== undefined
-    if (seed.schemas.length > 0 && flags['control-port'] !== undefined && !hasRegistry) {
-      throw usageFailure(
-        'The seed contains schemas, so --control-port requires a schema registry to restore ' +
-          'them after a reset. Add --schema-registry-port 8081.',
-      )
-    }
-    const byName = new Map([...declared, ...seed.topics].map((topic) => [topic.name, topic]))
-    return new Seeding(environment, { ...seed, topics: [...byName.values()] }, flags)
+    const stored = directory === undefined ? undefined : readOutline(context.fs, directory)
+    // A control port writes the records again after each of its resets.
+    const writesRecords =
+      flags.memory ||
+      flags['control-port'] !== undefined ||
+      !exists(context, join(config.metadataDirectory, META_PROPERTIES))
+    const loaded = await loadSeedOf(
+      environment,
+      flags,
+      isCheck || !writesRecords ? stored : undefined,
+    )
+    return new Seeding(environment, loaded, flags)
   }
 
-  /** The broker settings that the seed needs and the user has not chosen. */
-  get settings(): string[] {
-    const isChosen = this.#environment.config.explicit.has('samsa.record.age')
-    return isChosen ? [] : retentionSettings(this.seed)
+  /** After `run`, it is empty unless the broker has a control port. */
+  get seed(): Seed {
+    return this.#first.seed
   }
 
   /**
@@ -179,7 +170,8 @@ export class Seeding {
     this.#destination = { listener, target, registry }
     const { config, log } = this.#environment
     const agesByArrival = this.settings.length > 0 || config.get('samsa.record.age') === 'arrival'
-    const isComplete = await this.#apply(this.seed, log, agesByArrival)
+    const isComplete = await this.#apply(this.#first, log, agesByArrival)
+    if (this.#flags['control-port'] === undefined) this.#first = { seed: EMPTY_SEED }
     if (isComplete) this.#release()
     return isComplete
   }
@@ -200,19 +192,20 @@ export class Seeding {
     const log = { ...silentLogger, info: at('info'), warn: at('warn') }
     const { signal } = this.#stopping
     const environment = { ...this.#environment, log, signal }
-    const { seed, settings } = (await Seeding.load(environment, this.#flags))!
+    const loaded = await loadSeedOf(environment, this.#flags, this.#outline)
     signal.throwIfAborted()
     const age = this.#ownBroker!.parts()!.configLayers().broker.get('samsa.record.age')
-    if (settings.length > 0 && age !== 'arrival') {
+    if (settingsFor(loaded.seed, environment.config).length > 0 && age !== 'arrival') {
       throw new StartFailure(
         "The seed now has records, which need samsa.record.age=arrival. Run 'samsa restart'.",
       )
     }
-    if (await this.#apply(seed, log, age === 'arrival')) return lines
+    if (await this.#apply(loaded, log, age === 'arrival')) return lines
     throw new StartFailure(STOPPED)
   }
 
-  async #apply(seed: Seed, log: Logger, agesByArrival: boolean): Promise<boolean> {
+  async #apply(given: LoadedSeed, log: Logger, agesByArrival: boolean): Promise<boolean> {
+    let loaded = given
     const { context, config, resetCommand } = this.#environment
     const { listener, target, registry } = this.#destination!
     const { here, connect } = toOwnCluster(this.#ownBroker!, config, listener)
@@ -223,18 +216,20 @@ export class Seeding {
       config.get('controller.quorum.bootstrap.servers'),
     ]
     const isOnDisk = !this.#flags.memory
-    if (isOnDisk && agesByArrival && retentionSettings(seed).length > 0)
+    if (isOnDisk && agesByArrival && retentionSettings(given.seed).length > 0)
       markAsSeeded(context.fs, config)
-    return seedCluster(context, seed, {
+    return seedCluster(context, given.seed, {
       cluster: { network, bootstrap: [here], prefersBootstrap: true, target },
       log,
       resetCommand,
       registry: registry?.serve,
       registryUrl: registry?.url,
       usedIds: () => this.#usedIds?.schemas(),
+      complete: async (client) => (loaded = await this.#withNeededRecords(client, given, log)).seed,
+      applied: (client) => this.#keepOutline(client, loaded),
       beforeTopics: () => Promise.resolve(this.#setRegistered()),
       // A running broker outlives a failure, after which the next attempt has to resume.
-      isDurable: isOnDisk || seed !== this.seed,
+      isDurable: isOnDisk || given !== this.#first,
       keepsRecords: this.#flags['control-port'] === undefined,
       expectsBrokers:
         config.get('process.roles')?.includes('controller') === false ||
@@ -242,6 +237,23 @@ export class Seeding {
       nowMs: context.clock.now(),
       stopped: context.stopSignal(),
     })
+  }
+
+  async #withNeededRecords(client: Client, loaded: LoadedSeed, log: Logger): Promise<LoadedSeed> {
+    if (loaded.outline === undefined) return loaded
+    const { needsRecords } = await import('../../addons/seed/outline.ts')
+    if (!(await needsRecords(client, loaded.outline))) return loaded
+    return loadSeedOf({ ...this.#environment, log, signal: this.#stopping.signal }, this.#flags)
+  }
+
+  async #keepOutline(client: Client, { seed, inputs }: LoadedSeed): Promise<void> {
+    if (inputs === undefined || retentionSettings(seed).length === 0) return
+    const { outlineIn } = await import('../../addons/seed/outline.ts')
+    const { context, directory } = this.#environment
+    this.#outline = await outlineIn(client, seed, inputs)
+    // The partitions of keys depend on schema IDs, which differ in a second broker of a project.
+    const isSecond = this.#flags.memory && this.#usedIds === undefined
+    if (directory !== undefined && !isSecond) saveOutline(context.fs, directory, this.#outline)
   }
 
   /** Ends `applyAgain`, and closes the connections that are still held back. */
@@ -256,4 +268,8 @@ export class Seeding {
     this.#heldConnections = undefined
     for (const proceed of waiting?.values() ?? []) proceed()
   }
+}
+
+function settingsFor(seed: Seed, config: BrokerConfig): string[] {
+  return config.explicit.has('samsa.record.age') ? [] : retentionSettings(seed)
 }

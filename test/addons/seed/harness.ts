@@ -6,7 +6,7 @@ import { seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { type ApplyOptions, applySeed } from '../../../src/addons/seed/apply.ts'
 import { type ExportOptions, exportSeed } from '../../../src/addons/seed/export.ts'
-import { loadSeed } from '../../../src/addons/seed/load.ts'
+import { type LoadOptions, loadSeed } from '../../../src/addons/seed/load.ts'
 import type { Seed } from '../../../src/addons/seed/seed.ts'
 import { Client, consume, type ConsumedRecord } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
@@ -28,19 +28,22 @@ export function load(
   nowMs = NOW,
   signal?: AbortSignal,
 ): Promise<Seed> {
+  return loadSeed({
+    ...loadOptions(files, config),
+    clock: { ...systemClock(), now: () => nowMs },
+    signal,
+    warn: (message) => warnings.push(message),
+  })
+}
+
+export function loadOptions(files: Files, config: Record<string, string> = {}): LoadOptions {
   const fs = new MemoryFileSystem({ defer: (run) => run(), now: () => NOW })
   for (const [name, content] of Object.entries(files)) {
     fs.mkdir(parentOf(`/seed/${name}`))
     writeFile(fs, `/seed/${name}`, Buffer.from(content))
   }
-  return loadSeed({
-    fs,
-    directory: '/seed',
-    clock: { ...systemClock(), now: () => nowMs },
-    signal,
-    brokerSetting: (name) => config[name],
-    warn: (message) => warnings.push(message),
-  })
+  const clock = { ...systemClock(), now: () => NOW }
+  return { fs, directory: '/seed', clock, brokerSetting: (name) => config[name] }
 }
 
 export async function exportFiles(client: Client, options: Omit<ExportOptions, 'append'>) {

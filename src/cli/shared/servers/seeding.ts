@@ -21,6 +21,10 @@ export interface SeedTarget extends Pick<
   readonly registry?: RestHandler | undefined
   /** Opens the journal for that temporary registry. */
   readonly usedIds?: () => Promise<IdJournal> | undefined
+  /** Resolves with the seed that is applied instead, which has records that the given one lacks. */
+  readonly complete?: (client: Client) => Promise<Seed>
+  /** Called after the seed has been applied. */
+  readonly applied?: (client: Client) => Promise<void>
   readonly isDurable: boolean
   readonly keepsRecords: boolean
   readonly expectsBrokers: boolean
@@ -32,14 +36,23 @@ export interface SeedTarget extends Pick<
 /** Logs each change. Resolves with false if it is stopped first. Rejects with StartFailure. */
 export async function seedCluster(
   context: CommandContext,
-  seed: Seed,
-  { cluster, registry, stopped, ...options }: SeedTarget,
+  given: Seed,
+  { cluster, registry, stopped, complete, applied, ...options }: SeedTarget,
 ): Promise<boolean> {
   const { clock, random } = context
   const client = new Client({ ...cluster, clock, clientId: 'samsa-seed' })
-  const needsRegistry = registry === undefined && seed.schemas.length > 0
-  const temporary = needsRegistry ? await temporaryRegistry(context, cluster, options) : undefined
+  const stopping = stopped.then(nothing)
+  let temporary: Awaited<ReturnType<typeof temporaryRegistry>> | undefined
   try {
+    // The race stays reachable until the process is stopped, so it must not resolve with a seed.
+    let seed = given
+    const completing = async (): Promise<true> => {
+      seed = (await complete?.(client)) ?? seed
+      return true
+    }
+    if ((await Promise.race([completing(), stopping])) === undefined) return false
+    if (registry === undefined && seed.schemas.length > 0)
+      temporary = await temporaryRegistry(context, cluster, options)
     const serve = registry ?? temporary?.serve.bind(temporary)
     const names = seed.topics.map(({ name }) => name)
     // Asking a broker about a topic that it has not learned of yet would count as an error.
@@ -56,9 +69,10 @@ export async function seedCluster(
       registry: serve,
       syncMetadata,
     })
-    const result = await Promise.race([applying, stopped.then(() => undefined)])
+    const result = await Promise.race([applying, stopping])
     if (result === undefined) return false
     for (const line of changeLines(result)) log.info(line)
+    await applied?.(client)
     return true
   } catch (error) {
     throw toStartFailure(error, cluster.bootstrap)
@@ -68,9 +82,14 @@ export async function seedCluster(
   }
 }
 
+/** A closure in `seedCluster` would keep its seed in memory until the process is stopped. */
+function nothing(): undefined {
+  return undefined
+}
+
 /** Returns the settings that keep retention from deleting seed records with old timestamps. */
 export function retentionSettings(seed: Seed): string[] {
-  const hasRecords = seed.topics.some(({ data }) => data !== undefined)
+  const hasRecords = seed.topics.some(({ data, outline }) => (data ?? outline) !== undefined)
   return hasRecords ? ['samsa.record.age=arrival'] : []
 }
 

@@ -1,0 +1,146 @@
+// An outline has all that applying a seed needs to know about its records once they are written:
+// their hashes and counts, but no key or value. With the outline of an unchanged seed, its records
+// are not parsed, generated or encoded again.
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { finishAll } from '../../client/admin/topic-batches.ts'
+import { TopicRequests } from '../../client/admin/topic-requests.ts'
+import type { Client } from '../../client/client.ts'
+import { placeCopies } from './copied-partitions.ts'
+import { SeedFolder } from './folder.ts'
+import { type InputSummary, SeedInputs } from './inputs.ts'
+import { type LoadOptions, loadSeed } from './load.ts'
+import { Markers } from './markers.ts'
+import { outlineOf } from './partitioning.ts'
+import type { RecordOutline, Seed, SeedTopic } from './seed.ts'
+import { endOffsetsOf } from './topic-writer.ts'
+
+/** It is plain JSON. */
+export interface SeedOutline {
+  readonly inputs: InputSummary
+  /** The subject of each schema. */
+  readonly subjects: readonly string[]
+  /** The topics that have records. */
+  readonly topics: readonly TopicOutline[]
+  readonly offsets: readonly {
+    readonly group: string
+    readonly topic: string
+    readonly position: 'earliest' | 'latest' | readonly (readonly [number, number])[]
+  }[]
+}
+
+interface TopicOutline
+  extends Omit<RecordOutline, 'countsIn'>, Pick<SeedTopic, 'name' | 'partitioner'> {
+  /** The topic's partition count in the cluster. The outline holds only for that count. */
+  readonly partitions: number
+  /** The records per partition, for that count and for the seed's, if the records fit. */
+  readonly layouts: readonly (readonly number[])[]
+}
+
+/** With this limit, records that were valid become invalid as time passes. */
+const AGE_LIMIT = 'log.message.timestamp.before.max.ms'
+
+/** Describes a completely loaded seed that has just been applied to the cluster. */
+export async function outlineIn(
+  client: Client,
+  loaded: Seed,
+  inputs: InputSummary,
+): Promise<SeedOutline> {
+  const counts = await partitionCounts(client)
+  const used = Array.from(
+    counts,
+    ([name, partitions]) => [name, { partitions, isUsed: true }] as const,
+  )
+  // Without the topics that a client has deleted meanwhile, nothing can fail.
+  const present = { ...loaded, topics: loaded.topics.filter(({ name }) => counts.has(name)) }
+  const seed = placeCopies(present, new Map(used))
+  const placed = new Map(seed.topics.map((topic) => [topic.name, topic]))
+  const topics = loaded.topics.flatMap((declared): TopicOutline[] => {
+    const topic = placed.get(declared.name) ?? declared
+    const outline = outlineOf(topic)
+    if (outline === undefined) return []
+    const { name, partitioner } = topic
+    const { hash, maxBatchBytes, generated } = outline
+    const partitions = counts.get(name) ?? 0
+    const layouts = [...new Set([partitions || topic.partitions, topic.partitions])]
+      .map((count) => outline.countsIn(count))
+      .filter((layout) => layout !== undefined)
+    return [{ name, partitioner, hash, maxBatchBytes, generated, partitions, layouts }]
+  })
+  const offsets = seed.offsets.map(({ group, topic, position }) => ({
+    group,
+    topic: topic.name,
+    position: typeof position === 'string' ? position : [...position],
+  }))
+  return { inputs, subjects: loaded.schemas.map(({ subject }) => subject), topics, offsets }
+}
+
+/**
+ * Loads the seed with outlines instead of records. Resolves with undefined if one of its inputs has
+ * changed. Rejects with StartFailure.
+ */
+export async function loadOutlined(
+  options: LoadOptions,
+  outline: SeedOutline,
+): Promise<Seed | undefined> {
+  if (options.brokerSetting?.(AGE_LIMIT) !== undefined) return undefined
+  if (!isUnchanged(options, outline.inputs)) return undefined
+  const seed = await loadSeed({ ...options, isStructureOnly: true })
+  // An Avro file without records adds its schema only to the structure.
+  if (seed.schemas.map(({ subject }) => subject).join() !== outline.subjects.join())
+    return undefined
+  const outlines = new Map(outline.topics.map((topic) => [topic.name, topic]))
+  const topics = new Map(
+    seed.topics.map((topic) => [topic.name, withOutline(topic, outlines.get(topic.name))]),
+  )
+  const offsets = outline.offsets.map(({ group, topic, position }) => ({
+    group,
+    topic: topics.get(topic)!,
+    position: typeof position === 'string' ? position : new Map(position),
+  }))
+  return { ...seed, topics: [...topics.values()], offsets }
+}
+
+/** Whether the outline cannot replace the records, usually because some have to be written. */
+export async function needsRecords(client: Client, { topics }: SeedOutline): Promise<boolean> {
+  const counts = await partitionCounts(client)
+  if (topics.some(({ name, partitions }) => counts.get(name) !== partitions)) return true
+  const requests = new TopicRequests(client)
+  const markers = new Markers(client)
+  const isIncomplete = async ({ name }: TopicOutline): Promise<boolean> => {
+    const { ends } = await endOffsetsOf(requests, name)
+    return ends.every((end) => end === 0) || (await markers.get(name)) !== undefined
+  }
+  if ((await finishAll(topics.map(isIncomplete))).includes(true)) return true
+  await markers.removeGroup()
+  return false
+}
+
+function isUnchanged(options: LoadOptions, { files, settings, digest }: InputSummary): boolean {
+  const inputs = new SeedInputs()
+  const folder = new SeedFolder(options.fs, options.directory, { inputs })
+  const fail = (message: string): never => {
+    throw usageFailure(message)
+  }
+  try {
+    folder.manifest()
+    for (const name of files) folder.file({ text: () => name, fail })
+  } catch (error) {
+    // The complete load reports the problem, with its line in seed.yaml.
+    if (error instanceof StartFailure) return false
+    throw error
+  }
+  for (const name of settings) inputs.addSetting(name, options.brokerSetting?.(name))
+  return inputs.summary().digest === digest
+}
+
+function withOutline(topic: SeedTopic, stored: TopicOutline | undefined): SeedTopic {
+  if (stored === undefined) return topic
+  const { partitioner, hash, maxBatchBytes, generated, layouts } = stored
+  const countsIn = (partitions: number) => layouts.find(({ length }) => length === partitions)
+  return { ...topic, partitioner, outline: { hash, maxBatchBytes, generated, countsIn } }
+}
+
+async function partitionCounts(client: Client): Promise<Map<string, number>> {
+  const { topics } = await client.metadata(null)
+  return new Map(topics.map(({ name, partitions }) => [name!, partitions.length]))
+}

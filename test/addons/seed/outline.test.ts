@@ -1,0 +1,77 @@
+// A seed with outlines has the same effect on a cluster that has its records as the complete seed.
+import { expect, test } from 'vitest'
+import { SeedInputs } from '../../../src/addons/seed/inputs.ts'
+import { loadSeed } from '../../../src/addons/seed/load.ts'
+import { loadOutlined, needsRecords, outlineIn } from '../../../src/addons/seed/outline.ts'
+import { committedOffsets } from '../../../src/client/admin/group-offsets.ts'
+import { deleteGroup } from '../../../src/client/admin/groups.ts'
+import { createTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
+import { produce } from '../../../src/client/index.ts'
+import { avro, lines, loadOptions, startTarget } from './harness.ts'
+
+const records = Array.from({ length: 9 }, (_, i) => ({ key: { id: i }, value: { id: i } }))
+const FILES = {
+  'seed.yaml': `
+    topics:
+      keyed: {partitions: 3, records: r.jsonl}
+      generated: {partitions: 2, records: {generate: 5, keyField: id}}
+      moved:
+        partitions: 2
+        source: {partitions: 1}
+        records: [{key: a, value: a, partition: 0}, {key: d, value: d, partition: 0}]
+      taken: {partitions: 2, records: [{value: a}]}
+      bare: 1
+    schemas: {keyed-key: id.avsc, keyed-value: id.avsc, generated-value: id.avsc}
+    groups:
+      g: {offsets: {keyed: latest, generated: latest, moved: {0: 1}, taken: latest, bare: earliest}}`,
+  'r.jsonl': lines(records),
+  'id.avsc': avro('Id', [{ name: 'id', type: 'int' }]),
+}
+
+async function seeded() {
+  const target = await startTarget({ schemaRegistry: true })
+  const { client } = target
+  await createTopics(client, [
+    { name: 'taken', numPartitions: 1, replicationFactor: 1, configs: [] },
+  ])
+  await produce(client, 'taken', [{ key: null, value: Buffer.from('own') }], {})
+  const inputs = new SeedInputs()
+  const seed = await loadSeed({ ...loadOptions(FILES), inputs })
+  await target.apply(seed)
+  const outline = JSON.parse(JSON.stringify(await outlineIn(client, seed, inputs.summary())))
+  return { ...target, seed, outline }
+}
+
+test('it reports the same differences and sets the same offsets', async () => {
+  const { client, apply, seed, outline } = await seeded()
+  const outlined = await loadOutlined(loadOptions(FILES), outline)
+  expect(outlined.topics.filter(({ data }) => data !== undefined)).toEqual([])
+  expect(await needsRecords(client, outline)).toBe(false)
+  const effectOf = async (applied) => {
+    await deleteGroup(client, 'g')
+    return { result: await apply(applied), offsets: await committedOffsets(client, 'g') }
+  }
+  const complete = await effectOf(seed)
+  expect(complete.result.differences).toEqual([expect.stringContaining('Topic taken')])
+  expect(complete.offsets.size).toBe(5)
+  expect(await effectOf(outlined)).toEqual(complete)
+})
+
+test('it does not hold for another partition count', async () => {
+  const { client, outline } = await seeded()
+  await increasePartitions(client, ['keyed'], 4)
+  expect(await needsRecords(client, outline)).toBe(true)
+})
+
+test('it does not hold after any change of an input', async () => {
+  const { outline } = await seeded()
+  for (const name of Object.keys(FILES)) {
+    const { [name]: text, ...others } = FILES
+    expect(
+      await loadOutlined(loadOptions({ ...FILES, [name]: `${text}\n` }), outline),
+    ).toBeUndefined()
+    expect(await loadOutlined(loadOptions(others), outline)).toBeUndefined()
+  }
+  for (const key of ['message.max.bytes', 'log.message.timestamp.before.max.ms'])
+    expect(await loadOutlined(loadOptions(FILES, { [key]: '5000' }), outline)).toBeUndefined()
+})
