@@ -126,6 +126,15 @@ export const FAULTS: readonly Stage[] = [
     needs: [...JAVA, 'kcat'],
   },
   {
+    name: 'applications',
+    covers:
+      'keeps Java, Python and Node clients running through the restarts and resets of a project',
+    command: tsx('test/e2e/running-applications/main.ts --seed $SEED'),
+    short: tsx('test/e2e/running-applications/main.ts --steps 3 disk'),
+    sources: ['src/cli/project/', 'src/cli/start/', 'src/addons/registry/*', 'src/addons/seed/'],
+    needs: [...JAVA, 'python:ensurepip'],
+  },
+  {
     name: 'logs',
     covers: "checks that Apache Kafka's code reads and compacts Samsa's logs",
     command: interop('logs cleaners internal-topics --seed=$SEED'),

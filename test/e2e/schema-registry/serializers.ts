@@ -61,7 +61,7 @@ export function python(): string {
  * Unpacks Confluent's package instead of installing it, because its dependencies include 170 MB of
  * clients for key management services.
  */
-function npmPackages(): string {
+export function npmPackages(): string {
   return installed('registry-npm', `${CLIENTS}/npm`, (cwd) => {
     const file = runProgram('npm', ['pack', '--silent', '@confluentinc/schemaregistry@1.10.1'], {
       cwd,
