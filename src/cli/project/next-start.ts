@@ -78,7 +78,7 @@ export async function planRelaunch(context: CommandContext, directory: string): 
   return { plan, environment, seed: seeding?.seed, running }
 }
 
-/** Lists the variables that the next start gets from the running broker, and not from the caller. */
+/** Lists the variables that the next start gets from the running broker, not from the caller. */
 function keptNames(context: CommandContext, next: Environment): string {
   return Object.keys(launchVariables(next))
     .filter((name) => context.environment[name] === undefined)

@@ -2,7 +2,7 @@
 // that an earlier release, or a schema registry in another process, has given out.
 import { StartFailure } from '../../../base/start-failure.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
-import { storedRecords } from '../../../storage/directory/stored-records.ts'
+import { storedRecords } from '../../../storage/inspect/stored-records.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { Catalog } from '../../addons/registry/catalog.ts'

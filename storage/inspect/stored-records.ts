@@ -2,7 +2,7 @@
 import { Codecs, type DecodedRecord, decodeRecords } from '../../protocol/records/index.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { join } from '../fs/path.ts'
-import { BatchWalk } from '../inspect/batch-walk.ts'
+import { BatchWalk } from './batch-walk.ts'
 
 /** A `.swap` file replaces segments that a crash during compaction may have removed already. */
 const SEGMENT = /^\d{20}\.log(\.swap)?$/
