@@ -89,7 +89,10 @@ async function observe({ servers, registry, mqtt, rest }: Record<string, string 
 async function firstLineOf(folder: string, ...words: string[]) {
   const child = spawn(process.execPath, [await samsaProgram(), ...words], { cwd: folder, env: {} })
   const exited = once(child, 'exit')
-  onTestFinished(async () => void (child.stdin.end(), await exited))
+  onTestFinished(async () => {
+    child.stdin.end()
+    await exited
+  })
   let errors = ''
   child.stderr.on('data', (text) => (errors += text))
   for await (const line of createInterface(child.stdout)) return JSON.parse(line)
@@ -127,7 +130,7 @@ const embed =
   }
 
 const fixture =
-  (optionsOf = (_: string) => ({})) =>
+  (optionsOf: (folder: string) => object = () => ({})) =>
   async (folder: string) => {
     const kafka = await startKafka({ project: folder, ...optionsOf(folder) })
     onTestFinished(() => kafka.stop())
