@@ -1,6 +1,6 @@
 // `samsa start --detach` runs the same command line again in a background process, and shows that
-// process's log until the broker is ready or has failed. Of several starts at the same time, the one
-// whose broker opens the control socket wins, and the others use that broker.
+// process's log until the broker is ready or has failed. Of several starts at the same time, the
+// one whose broker opens the control socket wins, and the others use that broker.
 import { kindOf, withKind } from '../../../base/failure-kind.ts'
 import { createLogger, type Logger } from '../../../base/logger.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
@@ -38,7 +38,7 @@ export interface DetachOptions extends WantedBroker {
   readonly folder?: string | undefined
 }
 
-/** Starts the broker, or applies the seed if the same broker already runs. Rejects with StartFailure. */
+/** Starts the broker, or applies the seed if it already runs. Rejects with StartFailure. */
 export async function detach(
   context: CommandContext,
   options: DetachOptions,

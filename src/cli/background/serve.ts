@@ -246,8 +246,9 @@ class BrokerServer {
 
   /** Updates the record, unless it is another broker's. */
   #record(changes: Partial<BrokerRecord>): void {
-    if (!this.#isRecorded()) return
-    const { directory } = this.#broker
+    const { directory, isForeground } = this.#broker
+    // A start in the foreground leaves nothing in a directory that the broker rejects.
+    if (!this.#isRecorded() || (isForeground && this.#ready === undefined)) return
     writeRecord(this.#context, directory, { ...readRecord(this.#context, directory), ...changes })
   }
 

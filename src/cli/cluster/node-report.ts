@@ -36,7 +36,7 @@ export class NodeReport {
     this.#obstacles.clear()
   }
 
-  /** Prints the new warnings of a node that is slow to start, such as a TLS failure between nodes. */
+  /** Prints the new warnings of a node that is slow to start, such as a TLS failure. */
   explainDelay(): void {
     const causes = [...this.#obstacles].slice(this.#shownObstacles)
     if (causes.length === 0) return

@@ -34,7 +34,7 @@ export function ignoreDataFolders(context: CommandContext): string | undefined {
   }
 }
 
-/** Hatch reads only the nearest file in the repository, so a new one could hide the user's rules. */
+/** Hatch reads only the nearest file in the repository, so a new one could hide its rules. */
 function ignoreFolder(context: CommandContext): string {
   if (nearestWith(context, ['.git']) === undefined) return '.'
   return nearestWith(context, [GIT_IGNORE, '.git'])!

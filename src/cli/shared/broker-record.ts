@@ -1,6 +1,6 @@
 // The record that says where the broker of a directory is or was, in the foreground and in the
-// background alike. It outlives a killed broker, so only the control socket or the cluster ID proves
-// that the broker runs. A damaged record counts as missing.
+// background alike. It outlives a killed broker, so only the control socket or the cluster ID
+// proves that the broker runs. A damaged record counts as missing.
 import { BROKER_RECORD, LAST_ADDRESS } from '../../../storage/directory/background-files.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -17,7 +17,7 @@ export interface BrokerRecord {
   readonly isProject: boolean
   /** While the broker is stopped, commands do not assume that another address leads to it. */
   readonly lastAddress?: string | undefined
-  /** Present from the broker's start until its clean stop. It is only shown, and never signalled. */
+  /** Present until the broker's clean stop. It is only shown, and never signalled. */
   readonly pid?: number | undefined
   /** Present from the moment the broker is ready until its clean stop. */
   readonly running?: RecordedBroker | undefined

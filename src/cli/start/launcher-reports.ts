@@ -1,4 +1,4 @@
-// Tells the process that has launched this broker what its user would otherwise see only in the log.
+// Tells this broker's launcher what its user would otherwise see only in the log.
 import type { LogFields, Logger } from '../../../base/logger.ts'
 import { printable } from '../../../base/printable.ts'
 import { BACKGROUND_VARIABLE, CLUSTER_NODE_VARIABLE } from '../process/process-life.ts'

@@ -131,3 +131,10 @@ fullTest('logs follows no link out of the project', async () => {
     error: expect.stringContaining('is a link'),
   })
 })
+
+fullTest('a start in the foreground leaves no record in a directory that it rejects', async () => {
+  const meta = 'version=1\nnode.id=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qk\n'
+  const { root, run } = await repository({ 'samsa-data/meta.properties': meta })
+  expect((await run(['start', ...FREE, '--set=node.id=2'])).error).toContain('belongs to node.id 1')
+  expect(fs.readdirSync(path.join(root, 'samsa-data'))).toEqual(['meta.properties'])
+})
