@@ -18,6 +18,12 @@ export const MAX_SEED_RECORDS = 2_000_000
  */
 export const NO_TIME_LIMIT = '9223372036854775807'
 
+/**
+ * A seed's batches have producer IDs from here up, so they are known after a restart too. It is far
+ * above the IDs that a controller allocates, and low enough to stay a safe integer.
+ */
+export const MIN_SEED_PRODUCER_ID = 2 ** 52
+
 export interface Seed {
   readonly topics: readonly SeedTopic[]
   /** Each schema comes after the schemas that it references, and after its earlier versions. */

@@ -23,7 +23,7 @@ import type { Markers } from './markers.ts'
 import { batchBoundaries, fitsPartitions, outlineOf, splitByPartition } from './partitioning.ts'
 import { disableDefaultRetention } from './retention.ts'
 import { withRetries } from './retry.ts'
-import type { SeedRecord, SeedTopic, TopicData } from './seed.ts'
+import { MIN_SEED_PRODUCER_ID, type SeedRecord, type SeedTopic, type TopicData } from './seed.ts'
 import { applyDeferredConfig } from './topics.ts'
 
 export interface WriteOptions {
@@ -58,9 +58,6 @@ interface Plan {
   readonly producerId: number
   readonly startMs: number
 }
-
-/** Far above the IDs that a controller allocates, and low enough to stay a safe integer. */
-const MIN_PRODUCER_ID = 2 ** 52
 
 const INTERRUPTED = 'it may be missing seed records, because seeding was interrupted and'
 export const SIZE_KEY = 'max.message.bytes'
@@ -135,13 +132,15 @@ export async function originOfRecords(requests: TopicRequests, topic: SeedTopic)
   const oldestIn = (partition: number) => oldestRecord(requests, ranges[partition]!)
   if (outline === undefined) {
     const all = await finishAll(used.map(oldestIn))
-    return all.some((one) => one && one.producerId >= MIN_PRODUCER_ID) ? 'another seed' : 'unknown'
+    return all.some((one) => one && one.producerId >= MIN_SEED_PRODUCER_ID)
+      ? 'another seed'
+      : 'unknown'
   }
   const partition = used.find(isSeeded) ?? used[0]
   const oldest = partition === undefined ? undefined : await oldestIn(partition)
   if (oldest === undefined) return 'unknown'
   const { producerId, offset } = oldest
-  if (producerId < MIN_PRODUCER_ID) return offset === 0 ? 'a client' : 'unknown'
+  if (producerId < MIN_SEED_PRODUCER_ID) return offset === 0 ? 'a client' : 'unknown'
   const isWrittenWith = (limit: number): boolean =>
     layouts.some(
       (counts) => producerIdOf(topicId, fingerprintOf(topic, counts, limit)) === producerId,
@@ -171,7 +170,7 @@ function fingerprintOf(topic: SeedTopic, counts: readonly number[], maxBatchByte
 }
 
 function producerIdOf(topicId: string, fingerprint: string): number {
-  return MIN_PRODUCER_ID + sha256(`${topicId} ${fingerprint}`).readUIntBE(0, 6)
+  return MIN_SEED_PRODUCER_ID + sha256(`${topicId} ${fingerprint}`).readUIntBE(0, 6)
 }
 
 /** Returns the end offset of each partition, once the topic has `minPartitions`. */

@@ -1,12 +1,10 @@
 // The rule of a wait without a predicate or count. It takes the first record that no wait has
 // returned, unless a seed has written it, or the fixture before the test.
+import { MIN_SEED_PRODUCER_ID } from '../../addons/seed/seed.ts'
 import { KafkaRecord } from '../records/record.ts'
 import type { ProducedRecords } from './produced-records.ts'
 import type { ReturnedRecords } from './returned-records.ts'
 import type { WantedRecord } from './topic-reader.ts'
-
-/** A seed stores its batches with such an ID, so they are known after a restart too. */
-const MIN_SEED_PRODUCER_ID = 2 ** 52
 
 const ABOUT_PREPARED =
   'This wait skips the records that a seed or the fixture wrote before the test.\n' +

@@ -63,13 +63,13 @@ class ProjectTest {
   }
 
   /** Returns null if the broker creates no topics. */
-  private static Long partitionsOfNewTopic(TestKafka kafka) {
+  private static Integer partitionsOfNewTopic(TestKafka kafka) {
     try {
       kafka.produce("new", IntStream.range(0, 50).mapToObj(i -> NewRecord.of("" + i, "a")).toList());
     } catch (SamsaException error) {
       Checks.assertContains("auto.create", error.getMessage());
       return null;
     }
-    return kafka.records("new").stream().map(KafkaRecord::partition).distinct().count();
+    return (int) kafka.records("new").stream().map(KafkaRecord::partition).distinct().count();
   }
 }
