@@ -45,7 +45,7 @@ export function differencesWarning(
   const more = omitted > 0 ? [`There ${omitted === 1 ? 'is' : 'are'} ${omitted} more.`] : []
   const remedies = alterCommands
     .slice(0, MAX_LISTED_DIFFERENCES)
-    .map((command) => `To change the topic and keep its records, run: ${printable(command)}`)
+    .map((command) => `To change the topic and keep its records, run '${printable(command)}'.`)
     .concat(deletion === '' ? [] : deletion)
   const parts = [...listed, ...more, ...remedies]
   return parts.join(parts.length === 2 ? ' ' : '\n  ')

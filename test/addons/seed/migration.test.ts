@@ -90,8 +90,8 @@ test('advises a change that keeps the records, after which no difference is left
   await writeOwn(target.client, 'own')
   await target.apply(await seedWith(2), { resetCommand: 'samsa reset' })
   expect(target.warnings[0].split('\n').slice(2)).toEqual([
-    expect.stringContaining('run: samsa topics alter audit --config retention.ms=2000000'),
-    expect.stringContaining('run: samsa topics alter own --partitions 2'),
+    expect.stringContaining("run 'samsa topics alter audit --config retention.ms=2000000"),
+    expect.stringContaining("run 'samsa topics alter own --partitions 2"),
   ])
   const requests = new TopicRequests(target.client)
   await requests.alterConfigs('audit', [{ name: 'retention.ms', value: '2000000' }])

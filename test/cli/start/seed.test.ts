@@ -75,6 +75,13 @@ test('a client that connects early sees the complete seed', async () => {
   expect(topics.sort()).toEqual(['orders:1', 'plain:3', 'replicated:2'])
 })
 
+test('a broker without a control port lets go of the seed when it is written', async () => {
+  const { seeding, ports, listener } = await startUnseeded()
+  expect(seeding.seed.topics).toHaveLength(3)
+  await ports.serve(listener, { bootstrap: [listener] })
+  expect(seeding.seed.topics).toEqual([])
+})
+
 test('the control port resets to the seed, and export writes only to an empty folder', async () => {
   const { context, ports, listener } = await startUnseeded({ 'control-port': '0' })
   const warnings = captureWarnings()

@@ -127,6 +127,12 @@ test('warns of a subscription for which the client asks for no metadata', () => 
   expect(list()).toEqual([])
 })
 
+test('warns of a member whose group is gone, and names a reset as a cause', () => {
+  const { reject, list } = harness()
+  reject('ConsumerGroupHeartbeat', 'GROUP_ID_NOT_FOUND', { cause: 'lost-group' })
+  expect(list()).toMatchObject([{ severity: 'warning', fix: expect.stringContaining('reset') }])
+})
+
 test.each(['ShareGroupHeartbeat', 'ConsumerGroupHeartbeat'])(
   'warns of a %s request for a group of another type',
   (api) => {
