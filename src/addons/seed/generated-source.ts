@@ -46,6 +46,12 @@ export function isGenerated(item: Field): boolean {
   return item.isMap && item.entries().some(([name]) => name === 'generate')
 }
 
+/** Returns the topics that an item under `records` names in `keysFrom`. */
+export function keySourcesOf(item: Field): string[] {
+  const keysFrom = isGenerated(item) ? new Map(item.entries()).get('keysFrom') : undefined
+  return keysFrom?.entries().map(([, topic]) => topic.text()) ?? []
+}
+
 /** Rejects with StartFailure. */
 export async function readGenerated(item: Field, options: SourceOptions): Promise<GeneratedSource> {
   const { formats, keySchema, valueSchema } = options

@@ -18,6 +18,7 @@ import { hasCopies } from './copied-partitions.ts'
 import { CopiedSchemas } from './copied-schemas.ts'
 import { type Field, parseYaml, suggestion } from './field.ts'
 import { SeedFolder, textOfFile } from './folder.ts'
+import { keySourcesOf } from './generated-source.ts'
 import type { SeedInputs } from './inputs.ts'
 import { fitsPartitions, splitByPartition } from './partitioning.ts'
 import { RecordLoader, type TopicRules } from './record-loader.ts'
@@ -32,6 +33,8 @@ export interface LoadOptions {
   readonly clock: Clock
   /** Leaves out the records and the groups' offsets. Avro record files still add their schemas. */
   readonly isStructureOnly?: boolean
+  /** Does the same for these topics, except those whose keys the others generate records from. */
+  readonly skippedTopics?: ReadonlySet<string>
   /** The schemas of another seed, which this seed's records can use. The result omits them. */
   readonly inheritedSchemas?: readonly SeedSchema[] | undefined
   /** If it is aborted while records are read, loading rejects with its reason. */
@@ -98,15 +101,31 @@ async function readSeed(options: LoadOptions): Promise<Seed> {
   const defaults = staticLayers(loadConfig())
   const names = new Map<string, string>()
   const topics: SeedTopic[] = []
-  for (const [name, field] of sections.topics?.entries() ?? []) {
+  const declared = sections.topics?.entries() ?? []
+  const skipped = withoutKeySources(declared, options.skippedTopics)
+  const readers = { folder, loader, catalog, defaults, options, skipped }
+  for (const [name, field] of declared) {
     checkName(name, field, names)
-    topics.push(await readTopic(name, field, { folder, loader, catalog, defaults, options }))
+    topics.push(await readTopic(name, field, readers))
   }
   const maxOffsets = new Map<SeedTopic, number[]>()
   const groups = options.isStructureOnly ? [] : (sections.groups?.entries() ?? [])
-  const offsets = groups.flatMap(([group, field]) => readOffsets(group, field, topics, maxOffsets))
+  const offsets = groups.flatMap(([group, field]) =>
+    readOffsets(group, field, topics, { maxOffsets, skipped }),
+  )
   const { schemas, compatibility } = catalog
   return { topics, schemas, compatibility, users, acls, offsets }
+}
+
+/** A topic takes keys only from earlier ones, so one pass from the end finds all sources. */
+function withoutKeySources(declared: readonly [string, Field][], topics?: ReadonlySet<string>) {
+  const skipped = new Set(topics)
+  for (const [name, field] of skipped.size === 0 ? [] : declared.toReversed()) {
+    if (skipped.has(name) || !field.isMap) continue
+    for (const item of new Map(field.entries()).get('records')?.items() ?? [])
+      for (const source of keySourcesOf(item)) skipped.delete(source)
+  }
+  return skipped
 }
 
 /** `names` collects the earlier topics by their collision key. */
@@ -132,6 +151,7 @@ interface Readers {
   /** The default broker configuration. */
   readonly defaults: ConfigLayers
   readonly options: LoadOptions
+  readonly skipped: ReadonlySet<string>
 }
 
 async function readTopic(name: string, field: Field, readers: Readers): Promise<SeedTopic> {
@@ -188,7 +208,8 @@ async function readTopic(name: string, field: Field, readers: Readers): Promise<
 }
 
 async function readRecords(items: readonly Field[], rules: TopicRules, readers: Readers) {
-  if (!readers.options.isStructureOnly) return readers.loader.read(items, rules)
+  const isSkipped = readers.options.isStructureOnly || readers.skipped.has(rules.name)
+  if (!isSkipped) return readers.loader.read(items, rules)
   if (rules.freeSubject !== undefined) await adoptAvroSchemas(items, rules.freeSubject, readers)
   return undefined
 }
@@ -208,10 +229,13 @@ function readOffsets(
   group: string,
   field: Field,
   topics: readonly SeedTopic[],
-  maxOffsets: Map<SeedTopic, number[]>,
+  { maxOffsets, skipped }: { maxOffsets: Map<SeedTopic, number[]> } & Pick<Readers, 'skipped'>,
 ): SeedOffsets[] {
   const { offsets } = field.fields(['offsets'])
-  const entries = field.required('offsets', offsets).entries()
+  const entries = field
+    .required('offsets', offsets)
+    .entries()
+    .filter(([name]) => !skipped.has(name))
   return entries.map(([name, position]) => {
     const known = topics.map((each) => each.name)
     const topic =

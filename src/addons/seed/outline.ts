@@ -39,7 +39,7 @@ interface TopicOutline
 /** With this limit, records that were valid become invalid as time passes. */
 const AGE_LIMIT = 'log.message.timestamp.before.max.ms'
 
-/** Describes a completely loaded seed that has just been applied to the cluster. */
+/** Describes a seed that has just been applied to the cluster. */
 export async function outlineIn(
   client: Client,
   loaded: Seed,
@@ -75,44 +75,57 @@ export async function outlineIn(
 }
 
 /**
- * Loads the seed with outlines instead of records. Resolves with undefined if one of its inputs has
- * changed. Rejects with StartFailure.
+ * Loads the seed with outlines instead of records, except for the `needed` topics. Resolves with
+ * undefined if one of its inputs has changed. Rejects with StartFailure.
  */
 export async function loadOutlined(
   options: LoadOptions,
   outline: SeedOutline,
+  needed: readonly string[] = [],
 ): Promise<Seed | undefined> {
   if (options.brokerSetting?.(AGE_LIMIT) !== undefined) return undefined
   if (!isUnchanged(options, outline.inputs)) return undefined
-  const seed = await loadSeed({ ...options, isStructureOnly: true })
-  // An Avro file without records adds its schema only to the structure.
+  const outlines = new Map(outline.topics.map((topic) => [topic.name, topic]))
+  const skippedTopics = new Set(outlines.keys())
+  for (const name of needed) skippedTopics.delete(name)
+  const seed = await loadSeed({ ...options, skippedTopics })
+  // An Avro file without records adds its schema only if it is skipped.
   if (seed.schemas.map(({ subject }) => subject).join() !== outline.subjects.join())
     return undefined
-  const outlines = new Map(outline.topics.map((topic) => [topic.name, topic]))
   const topics = new Map(
     seed.topics.map((topic) => [topic.name, withOutline(topic, outlines.get(topic.name))]),
   )
-  const offsets = outline.offsets.map(({ group, topic, position }) => ({
-    group,
-    topic: topics.get(topic)!,
-    position: typeof position === 'string' ? position : new Map(position),
-  }))
-  return { ...seed, topics: [...topics.values()], offsets }
+  const ofOutlined = outline.offsets
+    .map(({ group, topic, position }) => ({
+      group,
+      topic: topics.get(topic)!,
+      position: typeof position === 'string' ? position : new Map(position),
+    }))
+    .filter(({ topic }) => topic.outline !== undefined)
+  return { ...seed, topics: [...topics.values()], offsets: [...ofOutlined, ...seed.offsets] }
 }
 
-/** Whether the outline cannot replace the records, usually because some have to be written. */
-export async function needsRecords(client: Client, { topics }: SeedOutline): Promise<boolean> {
+/**
+ * Returns the topics whose records have to be written. Returns undefined if the outline no longer
+ * holds, because a topic has another partition count.
+ */
+export async function unwrittenTopics(
+  client: Client,
+  { topics }: SeedOutline,
+): Promise<string[] | undefined> {
   const counts = await partitionCounts(client)
-  if (topics.some(({ name, partitions }) => counts.get(name) !== partitions)) return true
+  if (topics.some(({ name, partitions }) => (counts.get(name) ?? partitions) !== partitions))
+    return undefined
   const requests = new TopicRequests(client)
   const markers = new Markers(client)
-  const isIncomplete = async ({ name }: TopicOutline): Promise<boolean> => {
+  const isUnwritten = async ({ name }: TopicOutline): Promise<boolean> => {
+    if (!counts.has(name)) return true
     const { ends } = await endOffsetsOf(requests, name)
     return ends.every((end) => end === 0) || (await markers.get(name)) !== undefined
   }
-  if ((await finishAll(topics.map(isIncomplete))).includes(true)) return true
+  const unwritten = await finishAll(topics.map(isUnwritten))
   await markers.removeGroup()
-  return false
+  return topics.filter((_, i) => unwritten[i]).map(({ name }) => name)
 }
 
 function isUnchanged(options: LoadOptions, { files, settings, digest }: InputSummary): boolean {
@@ -134,7 +147,7 @@ function isUnchanged(options: LoadOptions, { files, settings, digest }: InputSum
 }
 
 function withOutline(topic: SeedTopic, stored: TopicOutline | undefined): SeedTopic {
-  if (stored === undefined) return topic
+  if (stored === undefined || topic.data !== undefined) return topic
   const { partitioner, hash, maxBatchBytes, generated, layouts } = stored
   const countsIn = (partitions: number) => layouts.find(({ length }) => length === partitions)
   return { ...topic, partitioner, outline: { hash, maxBatchBytes, generated, countsIn } }

@@ -26,17 +26,21 @@ export interface LoaderEnvironment {
 
 export interface LoadedSeed {
   readonly seed: Seed
-  /** Set if the seed's topics have this outline instead of their records. */
+  /** Set if topics have this outline instead of their records. */
   readonly outline?: SeedOutline
-  /** Set if the records were read from a folder. */
+  /** Set if records were read from a folder, so that the outline has to be renewed. */
   readonly inputs?: InputSummary
 }
 
-/** Leaves out the records if `outline` still describes them. Rejects with StartFailure. */
+/**
+ * If `outline` still describes the records, reads only those of the `needed` topics. Rejects with
+ * StartFailure.
+ */
 export async function loadSeedOf(
   environment: LoaderEnvironment,
   flags: SeedFlags,
   outline?: SeedOutline,
+  needed?: readonly string[],
 ): Promise<LoadedSeed> {
   const declared = [
     ...topicsInEnvironment(environment.context.environment),
@@ -45,7 +49,7 @@ export async function loadSeedOf(
   const loaded =
     flags.seed === undefined
       ? { seed: EMPTY_SEED }
-      : await loadFolder(environment, flags.seed, outline)
+      : await loadFolder(environment, flags.seed, outline, needed)
   const { seed } = loaded
   const hasRegistry = flags['schema-registry-port'] !== undefined
   if (seed.schemas.length > 0 && flags['control-port'] !== undefined && !hasRegistry) {
@@ -62,6 +66,7 @@ async function loadFolder(
   { context, config, log, signal }: LoaderEnvironment,
   directory: string,
   outline: SeedOutline | undefined,
+  needed: readonly string[] | undefined,
 ): Promise<LoadedSeed> {
   const options = {
     fs: context.fs,
@@ -74,8 +79,8 @@ async function loadFolder(
   }
   if (outline !== undefined) {
     const { loadOutlined } = await import('../../addons/seed/outline.ts')
-    const seed = await loadOutlined(options, outline)
-    if (seed !== undefined) return { seed, outline }
+    const seed = await loadOutlined(options, outline, needed)
+    if (seed !== undefined) return { seed, outline, ...(needed && { inputs: outline.inputs }) }
   }
   const { loadSeed } = await import('../../addons/seed/load.ts')
   const inputs = new SeedInputs()

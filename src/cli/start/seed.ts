@@ -241,9 +241,11 @@ export class Seeding {
 
   async #withNeededRecords(client: Client, loaded: LoadedSeed, log: Logger): Promise<LoadedSeed> {
     if (loaded.outline === undefined) return loaded
-    const { needsRecords } = await import('../../addons/seed/outline.ts')
-    if (!(await needsRecords(client, loaded.outline))) return loaded
-    return loadSeedOf({ ...this.#environment, log, signal: this.#stopping.signal }, this.#flags)
+    const { unwrittenTopics } = await import('../../addons/seed/outline.ts')
+    const needed = await unwrittenTopics(client, loaded.outline)
+    if (needed?.length === 0) return loaded
+    const environment = { ...this.#environment, log, signal: this.#stopping.signal }
+    return loadSeedOf(environment, this.#flags, needed && loaded.outline, needed)
   }
 
   async #keepOutline(client: Client, { seed, inputs }: LoadedSeed): Promise<void> {

@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest'
 import { SeedInputs } from '../../../src/addons/seed/inputs.ts'
 import { loadSeed } from '../../../src/addons/seed/load.ts'
-import { loadOutlined, needsRecords, outlineIn } from '../../../src/addons/seed/outline.ts'
+import { loadOutlined, outlineIn, unwrittenTopics } from '../../../src/addons/seed/outline.ts'
 import { committedOffsets } from '../../../src/client/admin/group-offsets.ts'
 import { deleteGroup } from '../../../src/client/admin/groups.ts'
-import { createTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
+import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { produce } from '../../../src/client/index.ts'
 import { avro, lines, loadOptions, startTarget } from './harness.ts'
 
@@ -14,7 +14,7 @@ const FILES = {
   'seed.yaml': `
     topics:
       keyed: {partitions: 3, records: r.jsonl}
-      generated: {partitions: 2, records: {generate: 5, keyField: id}}
+      generated: {partitions: 2, records: {generate: 5, keyField: id, keysFrom: {id: keyed}}}
       moved:
         partitions: 2
         source: {partitions: 1}
@@ -46,10 +46,11 @@ test('it reports the same differences and sets the same offsets', async () => {
   const { client, apply, seed, outline } = await seeded()
   const outlined = await loadOutlined(loadOptions(FILES), outline)
   expect(outlined.topics.filter(({ data }) => data !== undefined)).toEqual([])
-  expect(await needsRecords(client, outline)).toBe(false)
+  expect(await unwrittenTopics(client, outline)).toEqual([])
   const effectOf = async (applied) => {
     await deleteGroup(client, 'g')
-    return { result: await apply(applied), offsets: await committedOffsets(client, 'g') }
+    const { changes, ...result } = await apply(applied)
+    return { result, changes: new Set(changes), offsets: await committedOffsets(client, 'g') }
   }
   const complete = await effectOf(seed)
   expect(complete.result.differences).toEqual([expect.stringContaining('Topic taken')])
@@ -57,10 +58,29 @@ test('it reports the same differences and sets the same offsets', async () => {
   expect(await effectOf(outlined)).toEqual(complete)
 })
 
+test.each([
+  ['moved', ['moved']],
+  ['keyed', ['keyed']],
+  ['generated', ['keyed', 'generated']],
+])('the deleted topic %s gets the same records and offsets, from %j', async (name, read) => {
+  const { client, apply, records: recordsOf, outline } = await seeded()
+  const state = async () => ({
+    records: (await recordsOf(name)).map(({ partition, key, value }) => [partition, key, value]),
+    offsets: await committedOffsets(client, 'g'),
+  })
+  const before = await state()
+  await deleteTopics(client, [name])
+  const needed = await unwrittenTopics(client, outline)
+  const seed = await loadOutlined(loadOptions(FILES), outline, needed)
+  expect(seed.topics.filter(({ data }) => data).map((topic) => topic.name)).toEqual(read)
+  expect((await apply(seed)).differences).toEqual([expect.stringContaining('Topic taken')])
+  expect(await state()).toEqual(before)
+})
+
 test('it does not hold for another partition count', async () => {
   const { client, outline } = await seeded()
   await increasePartitions(client, ['keyed'], 4)
-  expect(await needsRecords(client, outline)).toBe(true)
+  expect(await unwrittenTopics(client, outline)).toBeUndefined()
 })
 
 test('it does not hold after any change of an input', async () => {

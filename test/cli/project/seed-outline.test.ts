@@ -40,6 +40,7 @@ test('the records are read again only if they are written, and no cache has them
   await ok('topics delete t')
   expect(await reads('start --detach')).toBe(true)
   expect(await values('t')).toEqual(['secret'])
+  expect(await reads('restart')).toBe(false)
   expect(await reads('reset --yes')).toBe(true)
   expect(await values('t')).toEqual(['secret'])
   expect(fs.readFileSync(path.join(root, 'samsa-data/.samsa-seed'), 'utf8')).not.toContain('secret')
