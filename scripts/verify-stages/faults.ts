@@ -131,7 +131,13 @@ export const FAULTS: readonly Stage[] = [
       'keeps Java, Python and Node clients running through the restarts and resets of a project',
     command: tsx('test/e2e/running-applications/main.ts --seed $SEED'),
     short: tsx('test/e2e/running-applications/main.ts --steps 3 disk'),
-    sources: ['src/cli/project/', 'src/cli/start/', 'src/addons/registry/*', 'src/addons/seed/'],
+    sources: [
+      'src/project/',
+      'src/cli/project/',
+      'src/cli/start/',
+      'src/addons/registry/*',
+      'src/addons/seed/',
+    ],
     needs: [...JAVA, 'python:ensurepip'],
   },
   {

@@ -35,7 +35,8 @@ const nextTest = (kafka: TestKafka) => fixtureOf(kafka).reset({ runner: 'pytest'
 
 test('a mistyped topic and a missing key fail, and the report names the file', async () => {
   const kafka = await started()
-  await expect(kafka.produce('order', { value: 'a' })).rejects.toThrow('auto.create.topics.enable')
+  await expect(kafka.produce('order', { value: 'a' })).rejects.toThrow('did you mean orders?')
+  await expect(kafka.records('order')).rejects.toThrow('did you mean orders?')
   await expect(kafka.produce('orders', { value: { id: 1 } })).rejects.toThrow('compacted')
   await expect(kafka.waitFor('orders', () => true, { timeoutMs: 0 })).rejects.toThrow(
     `topics and schemas of ${path.join(SHOP, 'samsa.yaml')}.`,
@@ -102,17 +103,19 @@ test("createTopic accepts the project's layout, and no other", async () => {
   expect(Object.keys(await layouts(kafka)).toSorted()).toEqual(['orders', 'payments'])
 })
 
-test("a seed loads on top of the project's topics and schemas", async () => {
-  const seed = folderWith({
-    'seed.yaml': 'topics: { orders: { records: [{ value: { id: 5 } }] } }',
-  })
-  const kafka = await started({ seed })
+test.each([
+  ['{ records: [{ key: a, value: { id: 5 } }] }', { partitions: 3, config: COMPACT }, [{ id: 5 }]],
+  ['6', { partitions: 6, config: COMPACT }, []],
+  [
+    '{ partitions: 1, config: { cleanup.policy: delete }, records: [{ value: { id: 5 } }] }',
+    { partitions: 1, config: { 'cleanup.policy': 'delete' } },
+    [{ id: 5 }],
+  ],
+])("the seed's topic %s loads on top of the project", async (topic, orders, values) => {
+  const kafka = await started({ seed: folderWith({ 'seed.yaml': `topics: { orders: ${topic} }` }) })
   await kafka.reset()
-  expect(await layouts(kafka)).toEqual({
-    orders: { partitions: 1, config: {} },
-    payments: { partitions: 2, config: {} },
-  })
-  expect((await kafka.records('orders'))[0].decoded()).toEqual({ id: 5 })
+  expect(await layouts(kafka)).toEqual({ orders, payments: { partitions: 2, config: {} } })
+  expect((await kafka.records('orders')).map((record) => record.decoded())).toEqual(values)
 })
 
 test("a seed's subject replaces the project's", async () => {
@@ -167,6 +170,7 @@ test('the search starts at the test file, ends at .git, and follows --no-project
     const kafka = await startKafka()
     console.log(Object.keys(await kafka.declareCurrentTopics()).join())
     await kafka.stop()`
+  const asVitest = `globalThis.__vitest_worker__ = { filepath: process.argv.pop() }\n${script}`
   const project = (folder: string, topic: string) => ({
     [`${folder}/samsa.yaml`]: 'seed: seed',
     [`${folder}/seed/seed.yaml`]: `topics: { ${topic}: 1 }`,
@@ -177,12 +181,16 @@ test('the search starts at the test file, ends at .git, and follows --no-project
     ...project('app', 'app'),
     'clone/.git': '',
     'clone/a.mjs': script,
+    'clone/vitest.mjs': asVitest,
+    'test/vitest.mjs': asVitest,
   })
   const topicsIn = async (folder: string, file: string) => {
     const how = { cwd: path.join(cwd, folder) }
     return (await promisify(execFile)(process.execPath, [...options, file], how)).stdout.trim()
   }
   expect(await topicsIn('.', 'app/test/a.mjs')).toBe('app')
+  expect(await topicsIn('app', '../test/vitest.mjs')).toBe('root')
+  expect(await topicsIn('app', '../clone/vitest.mjs')).toBe('app')
   expect(await topicsIn('test', 'a.mjs')).toBe('root')
   expect(await topicsIn('clone', 'a.mjs')).toBe('')
   const words = ['run', '--no-project', '--', process.execPath, ...options, 'test/a.mjs']

@@ -113,8 +113,7 @@ async function start(folder: string) {
   const { root, ok } = await repository()
   cpSync(folder, root, { recursive: true })
   await ok('start --detach --memory')
-  const { restProxyUrl: rest } = JSON.parse(await ok('status --json'))
-  return { ...addressesIn(JSON.parse(await ok('env --json'))), rest }
+  return addressesIn(JSON.parse(await ok('env --json')))
 }
 
 const run =

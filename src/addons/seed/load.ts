@@ -24,7 +24,7 @@ import { fitsPartitions, splitByPartition } from './partitioning.ts'
 import { RecordLoader, type TopicRules } from './record-loader.ts'
 import { rejectSourceFields } from './record-source.ts'
 import { SchemaCatalog } from './schema-catalog.ts'
-import type { Seed, SeedOffsets, SeedSchema, SeedTopic } from './seed.ts'
+import type { Seed, SeedOffsets, SeedTopic } from './seed.ts'
 
 export interface LoadOptions {
   readonly fs: FileSystem
@@ -35,8 +35,11 @@ export interface LoadOptions {
   readonly isStructureOnly?: boolean
   /** Does the same for these topics, except those whose keys the others generate records from. */
   readonly skippedTopics?: ReadonlySet<string>
-  /** The schemas of another seed, which this seed's records can use. The result omits them. */
-  readonly inheritedSchemas?: readonly SeedSchema[] | undefined
+  /**
+   * A seed that this one builds on. Its topics' layouts fill in what this seed leaves out, and this
+   * seed's records can use its schemas. The result has only this seed's topics and schemas.
+   */
+  readonly base?: Pick<Seed, 'topics' | 'schemas'> | undefined
   /** If it is aborted while records are read, loading rejects with its reason. */
   readonly signal?: AbortSignal | undefined
   /** Returns the value of a broker configuration key, or undefined if it has its default. */
@@ -96,7 +99,7 @@ async function readSeed(options: LoadOptions): Promise<Seed> {
   const users = readUsers(sections.users)
   const acls = readAcls(sections.acls)
   const like = options.brokerSetting?.('samsa.like')?.toString()
-  const catalog = await SchemaCatalog.read(sections.schemas, folder, like, options.inheritedSchemas)
+  const catalog = await SchemaCatalog.read(sections.schemas, folder, like, options.base?.schemas)
   const loader = new RecordLoader(folder, catalog, options)
   const defaults = staticLayers(loadConfig())
   const names = new Map<string, string>()
@@ -157,14 +160,22 @@ interface Readers {
 async function readTopic(name: string, field: Field, readers: Readers): Promise<SeedTopic> {
   const { catalog, defaults, options } = readers
   const folder = options.directory
+  const base = options.base?.topics.find((topic) => topic.name === name)
   if (!field.isMap && !field.isEmpty) {
-    return { name, folder, partitions: field.integer(1, MAX_PARTITIONS), config: new Map() }
+    return {
+      config: new Map(),
+      ...base,
+      name,
+      folder,
+      partitions: field.integer(1, MAX_PARTITIONS),
+    }
   }
   rejectSourceFields(field)
   const fields = field.fields(TOPIC_FIELDS)
-  const partitions = fields.partitions?.integer(1, MAX_PARTITIONS) ?? 1
-  const config = new Map(fields.config?.entries().map(([key, value]) => readSetting(key, value)))
-  const conflict = config.size > 0 ? validateTopicConfigs(defaults, config) : undefined
+  const partitions = fields.partitions?.integer(1, MAX_PARTITIONS) ?? base?.partitions ?? 1
+  const own = fields.config?.entries().map(([key, value]) => readSetting(key, value)) ?? []
+  const config = new Map([...(base?.config ?? []), ...own])
+  const conflict = own.length > 0 ? validateTopicConfigs(defaults, config) : undefined
   if (conflict !== undefined) fields.config!.fail(conflict)
   const setting = (key: string): string => {
     const { from = [], defaultValue } = topicKey(key)!
@@ -200,8 +211,8 @@ async function readTopic(name: string, field: Field, readers: Readers): Promise<
     folder,
     partitions,
     sourcePartitions,
-    replicationFactor: fields.replicas?.integer(1, MAX_REPLICAS),
-    partitioner: fields.partitioner?.oneOf(PARTITIONERS),
+    replicationFactor: fields.replicas?.integer(1, MAX_REPLICAS) ?? base?.replicationFactor,
+    partitioner: fields.partitioner?.oneOf(PARTITIONERS) ?? base?.partitioner,
     config,
     data: await readRecords(fields.records?.items() ?? [], rules, readers),
   }

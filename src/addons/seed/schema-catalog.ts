@@ -55,7 +55,7 @@ export class SchemaCatalog {
     this.#formats = formats
   }
 
-  /** `like` is the broker's value of samsa.like. `inherited` is as in `LoadOptions`. */
+  /** `like` is the broker's value of samsa.like. `inherited` is from `LoadOptions.base`. */
   static async read(
     section: Field | undefined,
     folder: SeedFolder,

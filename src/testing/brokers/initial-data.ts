@@ -33,7 +33,7 @@ export async function readInitialData(
   const own =
     options.seed === undefined
       ? EMPTY_SEED
-      : await loadSeed({ ...how, directory: options.seed, inheritedSchemas: below.schemas })
+      : await loadSeed({ ...how, directory: options.seed, base: below })
   if (own.schemas.length > 0 && !hasRegistry) {
     throw usageFailure(
       'The seed contains schemas, which need a schema registry. Remove the option ' +

@@ -79,16 +79,19 @@ function processHost(): ProjectHost {
 }
 
 /**
- * A runner in the root of a monorepo keeps that working directory for the tests of every package,
- * so the search starts at the test file. Returns undefined if the working directory is deleted.
+ * A runner in a monorepo has one working directory for the tests of every package, so the search
+ * starts at the test file. Returns undefined if the working directory has been deleted.
  */
 function searchStart(): string | undefined {
   try {
     const directory = process.cwd()
     const file = currentTestFile()
-    // The main module of other runners is their own program.
-    const isOwn = file !== undefined && isInside(file, directory) && !/node_modules/.test(file)
-    return isOwn ? path.dirname(file) : '.'
+    if (file === undefined) return '.'
+    // The main module may be a runner's own program.
+    const isProgram = !isInside(file, directory) || file.includes('node_modules')
+    if (file === process.argv[1] && isProgram) return '.'
+    const folder = path.dirname(file)
+    return isInside(file, directory) || declaredFolder(processHost(), folder) ? folder : '.'
   } catch (error) {
     if (codeOf(error) !== 'ENOENT') throw error
     return undefined
