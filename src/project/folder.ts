@@ -32,19 +32,25 @@ export function exists({ fs }: Pick<ProjectHost, 'fs'>, path: string): boolean {
   }
 }
 
-/** `from` is the working directory, or an absolute path. */
 export function nearestWith(
   host: ProjectHost,
   names: readonly string[],
   from = '.',
 ): string | undefined {
+  for (const folder of foldersUpwards(host, from))
+    if (names.some((name) => exists(host, join(folder, name)))) return folder
+  return undefined
+}
+
+/** Yields a folder and those above it. `from` is the working directory, or an absolute path. */
+export function* foldersUpwards(host: ProjectHost, from = '.'): Generator<string, void> {
   let folder = from
   let absolute = host.machine?.absolute(folder)
-  while (!names.some((name) => exists(host, join(folder, name)))) {
-    if (absolute === undefined || parentOf(absolute) === absolute) return undefined
+  for (;;) {
+    yield folder
+    if (absolute === undefined || parentOf(absolute) === absolute) return
     absolute = parentOf(absolute)
     if (from !== '.') folder = absolute
     else folder = folder === '.' ? '..' : join(folder, '..')
   }
-  return folder
 }

@@ -255,8 +255,8 @@ class BrokerServer {
   #recordPresence(): void {
     const { pid } = process
     if (this.#ready === undefined) return this.#record({ pid, running: undefined })
-    const { bootstrapServers, clusterId, schemaRegistryUrl, registryNeedsLogin, mqttUrl } =
-      this.#ready.details
+    const { bootstrapServers, clusterId, registryNeedsLogin } = this.#ready.details
+    const { schemaRegistryUrl, mqttUrl, restProxyUrl } = this.#ready.details
     const hasSocket = this.#access !== 'denied'
     this.#record({
       pid,
@@ -267,6 +267,7 @@ class BrokerServer {
         schemaRegistryUrl,
         registryNeedsLogin,
         mqttUrl,
+        restProxyUrl,
         hasSocket,
       },
       ...(!isScratch(this.#broker) && { isProject: true, lastAddress: bootstrapServers }),

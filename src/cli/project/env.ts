@@ -78,15 +78,13 @@ export async function env(context: CommandContext, words: readonly string[]): Pr
 /** Rejects with StartFailure. */
 async function targetsOf(context: CommandContext): Promise<ClientTargets> {
   const { environment } = context
-  const targets = (servers: string, registryUrl?: string, mqttUrl?: string): ClientTargets => ({
-    java: { 'bootstrap.servers': servers },
-    registry: registryUrl ? { url: registryUrl } : undefined,
-    mqttUrl,
-  })
   const ofRun = environment[RUN_SERVERS]
   if (ofRun) {
-    const registryUrl = environment[RUN_REGISTRY] && environment['SCHEMA_REGISTRY_URL']
-    return targets(ofRun, registryUrl, environment['MQTT_URL'])
+    return targetsAt(ofRun, {
+      registryUrl: environment[RUN_REGISTRY] && environment['SCHEMA_REGISTRY_URL'],
+      mqttUrl: environment['MQTT_URL'],
+      restProxyUrl: environment['REST_PROXY_URL'],
+    })
   }
   const broker = await onceStarted(context, () => readyProjectBroker(context))
   if (broker?.state !== 'running') {
@@ -97,7 +95,16 @@ async function targetsOf(context: CommandContext): Promise<ClientTargets> {
   if (broker.clusterId !== undefined)
     await withClient(expecting(context, broker), broker.servers, () => Promise.resolve())
   explainRegistryLogin(context, broker, (url) => `give your application the URL ${url}`)
-  return targets(broker.servers, broker.registryUrl, broker.mqttUrl)
+  return targetsAt(broker.servers, broker)
+}
+
+function targetsAt(
+  servers: string,
+  urls: Partial<Record<'registryUrl' | 'mqttUrl' | 'restProxyUrl', string | undefined>>,
+): ClientTargets {
+  const { registryUrl, mqttUrl, restProxyUrl } = urls
+  const registry = registryUrl ? { url: registryUrl } : undefined
+  return { java: { 'bootstrap.servers': servers }, registry, mqttUrl, restProxyUrl }
 }
 
 function linesOf(variables: Variables, line: (name: string, value: string) => string): string {

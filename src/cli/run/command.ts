@@ -29,9 +29,8 @@ import { WorkerSearch } from './worker-search.ts'
 export const runDeclaration = {
   name: 'run',
   summary:
-    'Run a command, such as your tests, with a temporary in-memory broker. The command finds ' +
-    'it in KAFKA_BOOTSTRAP_SERVERS. The broker has the settings, topics and schemas of ' +
-    'samsa.yaml, but records only with --seed',
+    'Run a command, such as your tests, with a temporary in-memory broker in ' +
+    "KAFKA_BOOTSTRAP_SERVERS. It has the project's settings, topics and schemas",
   operands: ['--', 'COMMAND...'],
   options: {
     ...TEST_KAFKA_OPTIONS,

@@ -122,7 +122,9 @@ export async function schemas(context: CommandContext, words: readonly string[])
   }
   checkActionOptions(schemasDeclaration, name, options)
   const request = requestOf(context, { name, ...action }, subjects, options)
-  const url = options['schema-registry'] ?? (await defaultRegistryUrl(context))
+  const url =
+    options['schema-registry'] ??
+    (await defaultRegistryUrl(context, { deletes: name === 'delete' }))
   const formats = await import('../../addons/registry/bundled-formats.ts')
   const registry = (await registryConnector(context, formats, url))()
   return action.run({ ...request, context, formats, registry }).catch((error: unknown) => {

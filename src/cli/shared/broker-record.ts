@@ -25,7 +25,12 @@ export interface BrokerRecord {
 
 export interface RecordedBroker extends Pick<
   BrokerDetails,
-  'bootstrapServers' | 'clusterId' | 'schemaRegistryUrl' | 'registryNeedsLogin' | 'mqttUrl'
+  | 'bootstrapServers'
+  | 'clusterId'
+  | 'schemaRegistryUrl'
+  | 'registryNeedsLogin'
+  | 'mqttUrl'
+  | 'restProxyUrl'
 > {
   readonly hasSocket: boolean
 }
@@ -42,7 +47,12 @@ export function readRecord({ fs }: CommandContext, directory: string): BrokerRec
     const ofOldFile = readFile(fs, join(directory, LAST_ADDRESS))?.toString()
     const isPort = (port: unknown) =>
       Number.isInteger(port) && Number(port) > 0 && Number(port) < 2 ** 16
-    const urls = [running?.bootstrapServers ?? '', running?.schemaRegistryUrl, running?.mqttUrl]
+    const urls = [
+      running?.bootstrapServers ?? '',
+      running?.schemaRegistryUrl,
+      running?.mqttUrl,
+      running?.restProxyUrl,
+    ]
     return {
       ports: Object.fromEntries(Object.entries(ports ?? {}).filter(([, port]) => isPort(port))),
       isProject: isProject === true || ofOldFile !== undefined,

@@ -14,7 +14,7 @@ export interface ClientTargets {
   readonly java: Readonly<Record<string, string>>
   readonly registry: { readonly url: string; readonly userInfo?: string | undefined } | undefined
   readonly mqttUrl: string | undefined
-  readonly restProxyUrl?: string | undefined
+  readonly restProxyUrl: string | undefined
 }
 
 export function clientVariables({

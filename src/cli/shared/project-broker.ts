@@ -26,6 +26,7 @@ export type ProjectBroker = { readonly directory: string; readonly isDetached?: 
       readonly registryUrl?: string | undefined
       readonly registryNeedsLogin?: boolean | undefined
       readonly mqttUrl?: string | undefined
+      readonly restProxyUrl?: string | undefined
       /** Set if the addresses come from a file. A command must then check the cluster's ID. */
       readonly clusterId?: string
     }
@@ -130,8 +131,9 @@ async function recordedBroker(
   return { directory, state: 'running', servers, clusterId, ...addOnsOf(recorded) }
 }
 
-function addOnsOf({ schemaRegistryUrl, registryNeedsLogin, mqttUrl }: Partial<BrokerDetails>) {
-  return { registryUrl: schemaRegistryUrl, registryNeedsLogin, mqttUrl }
+function addOnsOf(details: Partial<BrokerDetails>) {
+  const { schemaRegistryUrl, registryNeedsLogin, mqttUrl, restProxyUrl } = details
+  return { registryUrl: schemaRegistryUrl, registryNeedsLogin, mqttUrl, restProxyUrl }
 }
 
 async function cluster(

@@ -1,8 +1,8 @@
 // Finds the directories in which the project's broker and cluster have their files.
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
-import { isSamePath, join, parentOf } from '../../../storage/fs/path.ts'
+import { isSamePath, join } from '../../../storage/fs/path.ts'
 import { logDirectoryIn } from '../../config/load.ts'
-import { declaredFolder, exists, PROJECT_FILE } from '../../project/folder.ts'
+import { declaredFolder, exists, foldersUpwards, PROJECT_FILE } from '../../project/folder.ts'
 import { isBrokerListening } from './background-control.ts'
 import { isAnswering, readRecord } from './broker-record.ts'
 import type { CommandContext } from './context.ts'
@@ -47,14 +47,8 @@ export function projectDirectory(context: CommandContext): string {
 }
 
 async function nearestFolder(context: CommandContext): Promise<string> {
-  let folder = '.'
-  let absolute = context.machine?.absolute(folder)
-  while (!(await isProject(context, folder))) {
-    if (absolute === undefined || parentOf(absolute) === absolute) return '.'
-    absolute = parentOf(absolute)
-    folder = folder === '.' ? '..' : join(folder, '..')
-  }
-  return folder
+  for (const folder of foldersUpwards(context)) if (await isProject(context, folder)) return folder
+  return '.'
 }
 
 async function isProject(context: CommandContext, folder: string): Promise<boolean> {

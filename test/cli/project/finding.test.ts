@@ -85,9 +85,9 @@ fullTest('if no socket can be created, the advice keeps the project', async () =
 
 fullTest('a command that deletes names the broker, unless -b or samsa.yaml chose it', async () => {
   const { write, run, foreground } = await repository()
-  const { port } = await foreground(['--memory', ...FREE, '--topic=t'])
+  const { port } = await foreground(['--memory', ...FREE, '--topic=t', '--schema-registry-port=0'])
   const named = `Using the broker at localhost:${port}.\n`
-  for (const line of ['topics empty t', 'groups delete g'])
+  for (const line of ['topics empty t', 'groups delete g', 'schemas delete s'])
     expect((await run(line)).error).toContain(named)
   for (const line of ['topics list', `topics empty t -b localhost:${port}`])
     expect((await run(line)).error).not.toContain(named)
