@@ -2,6 +2,7 @@
 // reset. After each step:
 //
 // - every client works again, or has failed with an error and been replaced;
+// - an idempotent producer that waits for its broker has had no error, as a reused ID would cause;
 // - each record that was acknowledged since the data was last deleted is stored exactly once;
 // - each record decodes to what was sent, for the running consumers and for a new one.
 //
@@ -33,6 +34,8 @@ const STEPS = [
   ['restart'],
   ['stop', 'edit', 'reset --yes', 'start --detach'],
 ]
+/** kafkajs is missing, because its retries can end before the broker is back. */
+const NEVER_FAILING = ['java idempotent', 'python idempotent']
 const FIXED_STEPS = 3
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
 
@@ -145,6 +148,9 @@ async function problemsOf(
   const isRight = ({ key, value }: Readonly<Record<string, unknown>>): boolean =>
     isDeepStrictEqual(value, { [String(key).split('-')[0]!]: key })
   const found = {
+    'producers failed': rolesThatFailed(applications, 0).filter((name) =>
+      NEVER_FAILING.includes(name),
+    ),
     'acknowledged but not stored': missingIn(stored),
     'stored twice': [...copies].filter(([, all]) => all.length > 1).map(([key]) => key),
     'decoded wrongly': read

@@ -28,7 +28,7 @@ def say(event, role, **fields):
 def produce(role):
     is_transactional = role == "transactional"
     own = {"transactional.id": "python"} if is_transactional else {"enable.idempotence": True}
-    producer = Producer({**base, **own, "message.timeout.ms": 30000})
+    producer = Producer({**base, **own})
     if is_transactional:
         producer.init_transactions(30)
     for _ in range(5) if role == "short-lived" else itertools.count():
