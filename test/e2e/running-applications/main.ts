@@ -2,6 +2,7 @@
 // reset. After each step:
 //
 // - every client works again, or has failed with an error and been replaced;
+// - a new producer gets a higher ID than any before the step;
 // - an idempotent producer that waits for its broker has had no error, as a reused ID would cause;
 // - each record that was acknowledged since the data was last deleted is stored exactly once;
 // - each record decodes to what was sent, for the running consumers and for a new one.
@@ -9,6 +10,7 @@
 //   npx tsx test/e2e/running-applications/main.ts [--seed N] [--steps N] [--samsa PROGRAM] [disk|memory...]
 import { isDeepStrictEqual, parseArgs } from 'node:util'
 import { randomBelow, randomOf } from '../../../base/random.ts'
+import { idsOf } from '../../cli/project/ids.ts'
 import { poll, until } from '../../support/until.ts'
 import type { ChildEvent } from '../real-clients/child.ts'
 import { type Application, PRODUCERS, startApplications } from './applications.ts'
@@ -60,16 +62,19 @@ async function play(mode: string): Promise<string[]> {
     const { bootstrapServers, schemaRegistryUrl } = JSON.parse(await project.run('status --json'))
     const judge = { after: (cleanup: () => unknown) => void cleanups.push(cleanup) }
     const applications = startApplications(judge, [bootstrapServers, schemaRegistryUrl, TOPIC])
+    const { producerId } = idsOf({ bootstrapServers })
     let emptyAt = 0
     await waitForProgress(applications, 0)
     for (let i = 0; i < Number(values.steps); i++) {
       const step = STEPS[i < FIXED_STEPS ? i : randomBelow(random, STEPS.length)]!
+      const lastId = await producerId()
       const startedAt = Date.now()
       for (const command of step) {
         if (command === 'edit') project.edit()
         else await project.run(command)
       }
       const doneAt = Date.now()
+      const nextId = await producerId()
       if (step.includes('reset --yes') || (mode === 'memory' && step.includes('restart')))
         emptyAt = doneAt
       const stalled = await waitForProgress(applications, doneAt).then(
@@ -78,6 +83,7 @@ async function play(mode: string): Promise<string[]> {
       )
       const acknowledged = keysSince(applications, emptyAt)
       const problems = [...stalled, ...(await problemsOf(project, applications, acknowledged))]
+      if (nextId <= lastId) problems.push(`the producer ID ${nextId} follows ${lastId}`)
       const replaced = rolesThatFailed(applications, startedAt).join(', ') || 'none'
       say(`${mode}: ${step.join(', ')}: ${acknowledged.size} records; errors in: ${replaced}`)
       if (problems.length > 0) return problems
