@@ -10,7 +10,7 @@ import { produce } from '../../../src/client/index.ts'
 import { avro, lines, loadOptions, startTarget } from './harness.ts'
 
 const records = Array.from({ length: 9 }, (_, i) => ({ key: { id: i }, value: { id: i } }))
-const FILES = {
+const FILES: Record<string, string> = {
   'seed.yaml': `
     topics:
       keyed: {partitions: 3, records: r.jsonl}
