@@ -53,15 +53,14 @@ export function inheritedSeed(structure: Seed, broker: TemporaryBroker): Seed {
   return { ...structure, topics: structure.topics.map(forFixture), users: new Map(), acls: [] }
 }
 
-/** A topic's key is taken like the broker's key that is its default. */
+/** A fixture takes a topic's key if it takes the broker's key that is its default. */
+export function isTopicKeyForFixture(name: string): boolean {
+  return (topicKey(name)?.from ?? []).every((synonym) => takes('fixture', inTestsOf(synonym.name)))
+}
+
 function forFixture(topic: SeedTopic): SeedTopic {
-  const isTaken = ([name]: readonly [string, string]): boolean =>
-    (topicKey(name)?.from ?? []).every((synonym) => takes('fixture', inTestsOf(synonym.name)))
-  return {
-    ...topic,
-    replicationFactor: undefined,
-    config: new Map([...topic.config].filter(isTaken)),
-  }
+  const config = new Map([...topic.config].filter(([name]) => isTopicKeyForFixture(name)))
+  return { ...topic, replicationFactor: undefined, config }
 }
 
 function takes(broker: TemporaryBroker, inTests: InTests): boolean {

@@ -5,6 +5,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
+import { alterTopicConfigs } from '../../src/client/admin/configs.ts'
 import { fixtureOf } from '../../src/testing/fixture/fixture.ts'
 import { startKafka, type TestKafka } from '../../src/testing/index.ts'
 import { topicsOf } from '../../src/testing/reset/topics-of.ts'
@@ -124,6 +125,61 @@ test("a seed's subject replaces the project's", async () => {
   const versions = `${schemaRegistryUrl}/subjects/orders-value/versions`
   expect(await (await fetch(versions)).json()).toEqual([1])
   expect(await (await fetch(`${versions}/1`)).json()).toMatchObject({ schema: '"long"' })
+})
+
+test('a seed cannot replace a subject that the project references', async () => {
+  const project = folderWith({
+    'samsa.yaml': 'seed: .',
+    'seed.yaml':
+      'schemas: { id: id.avsc, ids: { file: ids.avsc, references: { name: Id, subject: id } } }',
+    'id.avsc': '{"type": "fixed", "name": "Id", "size": 1}',
+    'ids.avsc': '{"type": "array", "items": "Id"}',
+    'own/seed.yaml': 'schemas: { id: id.avsc }',
+    'own/id.avsc': '"long"',
+  })
+  const seed = path.join(project, 'own')
+  await expect(started({ project, seed })).rejects.toThrow('Declare ids in the seed too')
+  writeFileSync(path.join(seed, 'seed.yaml'), 'schemas: { id: id.avsc, ids: id.avsc }')
+  expect((await started({ project, seed })).hasSchemaRegistry).toBe(true)
+})
+
+test("a test's setting wins over the project's in another unit", async () => {
+  const project = folderWith({ 'samsa.yaml': 'set: { log.retention.ms: 604800000 }' })
+  const kafka = await started({ project, config: { 'log.retention.minutes': '1' } })
+  await kafka.produce('t', 'a')
+  await kafka.clock.advance('1h')
+  await expect.poll(() => kafka.records('t'), { timeout: 60_000 }).toEqual([])
+})
+
+test('a reset deletes topics, although the project forbids that to clients', async () => {
+  const kafka = await started({
+    project: folderWith({ 'samsa.yaml': 'set: { delete.topic.enable: false }' }),
+  })
+  await kafka.produce('t', 'a')
+  const deleted = await samsaProcess(['topics', 'delete', 't', '-b', kafka.bootstrapServers])
+  expect(deleted.exitCode).toBe(1)
+  await kafka.reset()
+  expect(await layouts(kafka)).toEqual({})
+})
+
+test("declareCurrentTopics keeps a project's topic as the set-up has changed it", async () => {
+  const kafka = await started()
+  const unset = { name: 'cleanup.policy', value: null }
+  await alterTopicConfigs(fixtureOf(kafka).cluster.client(), 'orders', [unset])
+  await kafka.declareCurrentTopics()
+  await kafka.reset()
+  expect((await layouts(kafka)).orders).toEqual({ partitions: 3, config: {} })
+})
+
+test.each([
+  [{ seed: `${SHOP}/seed` }, 'orders', 3],
+  [
+    { project: 'test/project/examples/secured' },
+    'events',
+    { config: { 'min.insync.replicas': '1' } },
+  ],
+])("createTopic accepts the project's layout with %j", async (options, name, topic) => {
+  await expect((await started(options)).createTopic(name, topic)).resolves.toBeUndefined()
 })
 
 test("a cluster's topics have their own replicas", async () => {

@@ -146,14 +146,14 @@ async function container(folder: string) {
   return { servers: `localhost:${(await docker.kafka()).port}` }
 }
 
-/** The request with which `@EmbeddedKafka` gets a cluster. */
+/** The request with which `@EmbeddedKafka` gets a cluster under `samsa run`. */
 async function embeddedKafka(folder: string) {
-  const { controlUrl } = await firstLineOf(folder, 'embed')
+  const { SAMSA_CONTROL_URL: controlUrl } = await variablesOfRun(folder)
   const body = JSON.stringify({ name: 'spring', project: false, ports: [0] })
   const headers = { 'content-type': 'application/json' }
   const response = await fetch(`${controlUrl}/clusters`, { method: 'POST', headers, body })
-  const { bootstrapServers, schemaRegistryUrl } = await response.json()
-  return { servers: bootstrapServers, registry: schemaRegistryUrl }
+  const { bootstrapServers, schemaRegistryUrl, mqttUrl } = JSON.parse(await response.text())
+  return { servers: bootstrapServers, registry: schemaRegistryUrl, mqtt: mqttUrl }
 }
 
 const withSeed = (folder: string) => ({ seed: path.join(folder, 'seed') })
@@ -171,7 +171,7 @@ describe.each([
   ['the fixture with a seed', fixture(withSeed), [STRUCTURE, SAMPLE_DATA], ['shop']],
   ['the fixture with project: false', fixture(() => ({ project: false })), [], ['shop']],
   ['a container', container, [OF_IMAGE], ['shop', 'secured']],
-  ['@EmbeddedKafka', embeddedKafka, [], ['shop']],
+  ['@EmbeddedKafka', embeddedKafka, [], ['shop', 'secured']],
 ])('%s', (_, open, parts, names) => {
   test.each(names)('follows the rule in the project %s', async (name) => {
     const expected = Object.assign({}, NOTHING, ...parts.map((part) => part[name]))

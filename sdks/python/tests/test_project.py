@@ -14,7 +14,11 @@ EXPECTED = json.loads((EXAMPLES / "fixtures.json").read_text())
 RUN = [SAMSA, "run", "--"]
 
 TESTS = """
-    import pytest
+    import pytest, samsa_kafka
+
+    def test_own_fixture():
+        with samsa_kafka.start_kafka() as kafka:
+            assert kafka.records("orders") == []
 
     @pytest.mark.samsa(topics=["orders"])
     def test_healthy(kafka):
@@ -32,9 +36,8 @@ TESTS = """
 
 
 @pytest.mark.parametrize("name", EXPECTED)
-def test_follows_the_rule(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.chdir(EXAMPLES / name)
-    with start_kafka() as kafka:
+def test_follows_the_rule(name: str) -> None:
+    with start_kafka(project=EXAMPLES / name) as kafka:
         topics = kafka._lease.call("POST", "/declared-topics/current")["topics"]
         assert [record for topic in topics for record in kafka.records(topic)] == []
         subjects = partitions = None
@@ -60,7 +63,7 @@ def test_only_the_mistyped_topic_fails(project: Project, folder: str, prefix: li
     shutil.copytree(EXAMPLES / "shop", project.directory / "shop")
     project.write("shop/tests/test_shop.py", TESTS)
     output = project.run(*prefix, *PYTEST, code=1, cwd=project.directory / folder)
-    assert "1 failed, 2 passed" in output
+    assert "1 failed, 3 passed" in output
     assert "test_shop.py::test_mistyped" in output
     assert "samsa.yaml." in output
 

@@ -73,6 +73,7 @@ export function nodeOf(
     leniencies: env.leniencies?.(env),
     inquire: env.inquire,
     clockAdvanceMs: env.clockAdvanceMs,
+    resetClientId: env.resetClientId,
     partitions,
     storageLimit: env.storageLimit,
     wouldAppend: (batch) => wouldAppend(node, batch),

@@ -5,17 +5,24 @@ import type { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { sendToController } from './controller/send-to-controller.ts'
+import { HOST_APPLICATION } from '../../net/session.ts'
+import type { RequestContext } from './dispatch/handler.ts'
 import { handleCall } from './controller/call-handlers.ts'
 
 type Request = RequestOf<typeof DeleteTopics>
 type Response = ResponseDraft<typeof DeleteTopics>
 
 export const deleteTopics = handleCall('deleteTopics', (context, request) => {
-  if (!context.node.config.get('delete.topic.enable')) return rejected(context.version, request)
+  if (!context.node.config.get('delete.topic.enable') && !isReset(context))
+    return rejected(context.version, request)
   const later = context.defer()
   sendToController(context, 'deleteTopics', request)
   return later
 })
+
+function isReset({ client, node }: RequestContext<Response>): boolean {
+  return client.principal === HOST_APPLICATION && client.clientId === node.resetClientId
+}
 
 /**
  * Rejects every topic in the request, whether or not it exists, because delete.topic.enable is

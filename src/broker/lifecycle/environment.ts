@@ -43,6 +43,7 @@ export interface BrokerEnvironment extends HostInterfaces {
   readonly survivors: BrokerOptions['survivors']
   readonly ownsAllNodes: BrokerOptions['ownsAllNodes']
   readonly clockAdvanceMs: BrokerOptions['clockAdvanceMs']
+  readonly resetClientId: BrokerOptions['resetClientId']
   readonly inquire: BrokerOptions['inquire']
   readonly onEvent: BrokerOptions['onEvent']
   readonly onRecordsLost: BrokerOptions['onRecordsLost']
@@ -99,6 +100,7 @@ export function createEnvironment(
     survivors: options.survivors,
     ownsAllNodes: options.ownsAllNodes,
     clockAdvanceMs: options.clockAdvanceMs,
+    resetClientId: options.resetClientId,
     inquire: options.inquire,
     onEvent: options.onEvent,
     onRecordsLost: options.onRecordsLost,

@@ -25,6 +25,8 @@ export interface FixtureHooks {
   readonly ownsAllNodes?: boolean
   /** Returns the advance of the clock since the last reset, which streams applications follow. */
   readonly clockAdvanceMs?: () => number
+  /** In the broker's own process, this client deletes topics despite delete.topic.enable. */
+  readonly resetClientId?: string
   /**
    * Called before the broker starts. `waiting` ends parked requests, so that they neither miss a
    * new fault nor keep the effect of a removed one.

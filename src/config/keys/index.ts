@@ -43,6 +43,12 @@ export function brokerKey(name: string): Key | undefined {
   return ownValue<Key>(brokerKeys, name)
 }
 
+/** Returns the broker keys that set the same default of topics as this one, in any unit. */
+export function synonymsOf(name: string): string[] {
+  const lists = Object.values<Key>(topicKeys).map(({ from = [] }) => from.map((one) => one.name))
+  return lists.find((names) => names.includes(name)) ?? []
+}
+
 /** Returns which temporary brokers take a broker key from samsa.yaml. */
 export function inTestsOf(name: string): InTests {
   const key = brokerKey(name)

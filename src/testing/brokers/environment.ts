@@ -4,6 +4,7 @@ import { stoppableClock, systemClock } from '../../../base/clock.ts'
 import { systemRandom } from '../../../base/random.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import { FIXTURE_CLIENT_ID } from '../../telemetry/own-clients.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import {
   type BrokerOptions,
@@ -129,6 +130,7 @@ export class TestEnvironment {
         leniencies,
         ...options,
         clockAdvanceMs: () => clock.recordsAheadMs(),
+        resetClientId: FIXTURE_CLIENT_ID,
         interceptor: traffic,
         survivors: traffic.clients,
         onControls: (parts, waiting, clear) => {

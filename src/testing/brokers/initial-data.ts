@@ -2,9 +2,10 @@
 // seed on top of it.
 import { systemClock } from '../../../base/clock.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { loadSeed, type LoadOptions } from '../../addons/seed/load.ts'
-import { EMPTY_SEED, type Seed, type SeedSchema, type SeedTopic } from '../../addons/seed/seed.ts'
+import { EMPTY_SEED, type Seed, type SeedTopic } from '../../addons/seed/seed.ts'
 import { type Inheritance, inheritedSeed } from '../../project/temporary.ts'
 import type { StartKafkaOptions } from '../arguments/start-options.ts'
 import { FixtureSeed } from './seed.ts'
@@ -28,7 +29,8 @@ export async function readInitialData(
     brokerSetting: (name: string) => options.config?.[name],
   }
   const hasRegistry = options.schemaRegistry !== false
-  const structure = await readStructure(project, options.seed, how)
+  const isSameSeed = isSameFolder(how.fs, project?.options.seed, options.seed)
+  const structure = await readStructure(isSameSeed ? undefined : project, how)
   const below = hasRegistry ? structure : { ...structure, schemas: [], compatibility: new Map() }
   const own =
     options.seed === undefined
@@ -45,40 +47,43 @@ export async function readInitialData(
     own === EMPTY_SEED && seed.schemas.length + seed.users.size + seed.acls.length === 0
   return {
     seed: isEmpty ? undefined : new FixtureSeed(seed, options.log),
-    projectTopics: structure.topics,
+    projectTopics: isSameSeed ? own.topics : structure.topics,
   }
 }
 
 async function readStructure(
   project: Inheritance | undefined,
-  ownSeed: string | undefined,
   how: Omit<LoadOptions, 'directory'>,
 ): Promise<Seed> {
   const directory = project?.options.seed
   if (directory === undefined) return EMPTY_SEED
-  const isDirectory = ownSeed !== undefined && how.fs.stat(ownSeed)?.kind === 'directory'
-  if (isDirectory && how.fs.realPath!(ownSeed) === how.fs.realPath!(directory)) return EMPTY_SEED
   return inheritedSeed(
     await loadSeed({ ...how, directory, isStructureOnly: true }),
     project!.broker,
   )
 }
 
-/** The test's seed wins for a subject or a user that both have. */
+function isSameFolder(fs: FileSystem, ofProject?: string, own?: string): boolean {
+  if (ofProject === undefined || own === undefined) return false
+  return fs.stat(own)?.kind === 'directory' && fs.realPath!(own) === fs.realPath!(ofProject)
+}
+
+/** The test's seed wins for a subject or a user that both have. Throws StartFailure. */
 function onTopOf(below: Seed, own: Seed): Seed {
   const replaced = new Set(own.schemas.map(({ subject }) => subject))
-  const kept = new Set<SeedSchema>()
-  // A replaced version stays if another schema references it.
-  const keep = (schema: SeedSchema): void => {
-    if (kept.has(schema)) return
-    kept.add(schema)
-    for (const reference of schema.references) keep(reference.schema)
+  const kept = below.schemas.filter(({ subject }) => !replaced.has(subject))
+  for (const { subject, references } of kept) {
+    const lost = references.find(({ schema }) => replaced.has(schema.subject))?.schema.subject
+    if (lost === undefined) continue
+    throw usageFailure(
+      `The seed replaces the project's subject ${lost}, which ${subject} references. Declare ` +
+        `${subject} in the seed too, or remove ${lost} from it.`,
+    )
   }
-  for (const schema of below.schemas) if (!replaced.has(schema.subject)) keep(schema)
   const levels = [...below.compatibility].filter(([subject]) => !replaced.has(subject))
   return {
     ...own,
-    schemas: [...below.schemas.filter((schema) => kept.has(schema)), ...own.schemas],
+    schemas: [...kept, ...own.schemas],
     compatibility: new Map([...levels, ...own.compatibility]),
     users: new Map([...below.users, ...own.users]),
     acls: [...below.acls, ...own.acls],

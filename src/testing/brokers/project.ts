@@ -1,10 +1,11 @@
 // The project of a fixture's brokers. `samsa run` and `samsa embed` read it once, and pass it on in
 // the options. Brokers whose options name no project, such as those of containers, have none.
 import path from 'node:path'
-import { currentTestFile } from '../../../base/test-runner.ts'
+import { currentTestFile, isTestRunner } from '../../../base/test-runner.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { isInside } from '../../../storage/fs/path.ts'
+import { synonymsOf } from '../../config/keys/index.ts'
 import { declaredFolder, type ProjectHost } from '../../project/folder.ts'
 import { type ProjectChoice, resolveProject } from '../../project/resolve.ts'
 import type { Inheritance, TemporaryBroker } from '../../project/temporary.ts'
@@ -54,7 +55,12 @@ export async function projectOf(options: StartKafkaOptions): Promise<Inheritance
 
 /** Returns the broker's configuration keys. The options' own win over the project's. */
 export function configOf(options: StartKafkaOptions): Readonly<Record<string, string>> {
-  return { ...inheritanceIn(options)?.config, ...options.config }
+  const inherited = Object.entries(inheritanceIn(options)?.config ?? {})
+  if (inherited.length === 0) return options.config ?? {}
+  // The project's log.retention.ms would take precedence over a test's log.retention.hours.
+  const replaced = new Set(Object.keys(options.config ?? {}).flatMap(synonymsOf))
+  const kept = inherited.filter(([name]) => !replaced.has(name))
+  return { ...Object.fromEntries(kept), ...options.config }
 }
 
 /**
@@ -88,7 +94,8 @@ function searchStart(): string | undefined {
     const file = currentTestFile()
     if (file === undefined) return '.'
     // The main module may be a runner's own program.
-    const isProgram = !isInside(file, directory) || file.includes('node_modules')
+    const isProgram =
+      file.includes('node_modules') || !(isInside(file, directory) || isTestRunner())
     if (file === process.argv[1] && isProgram) return '.'
     const folder = path.dirname(file)
     return isInside(file, directory) || declaredFolder(processHost(), folder) ? folder : '.'

@@ -11,7 +11,7 @@ const USE_FIRST =
   "instead, or pass the fixture's bootstrap servers to the application."
 
 const RUN_IN_PROJECT =
-  'The test has a second broker, because it belongs to another samsa.yaml than `samsa run`. Start ' +
+  'The test has a second broker, because `samsa run` has not read its samsa.yaml. Start ' +
   "that command in the test's project, or pass the fixture's bootstrap servers to the application."
 
 const cluster = object({

@@ -1,5 +1,6 @@
 // The declared topics, which a reset restores. In increasing precedence, they are those of the
 // project, those of the `topics` option, and those declared later. A seed restores its own topics.
+import { isDeepStrictEqual } from 'node:util'
 import { ownValue } from '../../../base/own-value.ts'
 import { type MetadataImage, RESOURCE_TOPIC } from '../../broker/controller/image.ts'
 import type { TopicLayout } from '../../broker/controller/restore.ts'
@@ -18,6 +19,8 @@ export class DeclaredTopics {
   readonly #declaredAtStart: TopicDeclarations
   #declaredLater: TopicDeclarations = {}
   #ofProject: Readonly<Record<string, TopicSettings>> = {}
+  /** The topics as `addExisting` found them. The project's layouts add nothing to these. */
+  #found: TopicDeclarations = {}
   #seeded: ReadonlySet<string> = new Set()
   /** The layout of each topic at the time that it first matched its declaration. */
   #layouts = new Map<string, TopicLayout>()
@@ -55,7 +58,12 @@ export class DeclaredTopics {
 
   /** Fills in what a declaration leaves out, from the project's layout of the topic. */
   completed(name: string, declaration: TopicDeclaration): TopicSettings {
-    return settingsOfTopic(name, declaration, ownValue(this.#ofProject, name))
+    const isComplete = isDeepStrictEqual(ownValue(this.#found, name), declaration)
+    return settingsOfTopic(
+      name,
+      declaration,
+      isComplete ? undefined : ownValue(this.#ofProject, name),
+    )
   }
 
   /** A reset recreates the declared topics that have no layout. */
@@ -71,6 +79,7 @@ export class DeclaredTopics {
 
   /** Declares the topics that the broker has now, and keeps the declarations of missing ones. */
   addExisting(existing: TopicDeclarations, image: MetadataImage): void {
+    this.#found = existing
     this.replace({ ...this.#declaredLater, ...existing }, image)
   }
 

@@ -100,7 +100,7 @@ def start_kafka(
         "mqtt_port": mqtt_port,
         "trace": trace,
     }
-    return Kafka(open_lease(parse_options(given, Path()), Path()))
+    return Kafka(open_lease(parse_options(given, Path())))
 
 
 class Kafka:

@@ -208,6 +208,7 @@ export interface Node {
   readonly inquire?: Inquire | undefined
   /** Set only by a fixture. */
   readonly clockAdvanceMs?: (() => number) | undefined
+  readonly resetClientId?: string | undefined
   /** Undefined if findings are off. */
   readonly observer?: RequestObserver | undefined
   readonly leniencies?: LeniencyObserver | undefined

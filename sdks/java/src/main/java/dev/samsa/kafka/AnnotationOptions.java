@@ -24,9 +24,13 @@ final class AnnotationOptions {
         .mqttRoutes(all(annotation.mqttRoutes(), resolve).toArray(String[]::new))
         .mqttPort(annotation.mqttPort())
         .tls(annotation.tls())
+        .schemaRegistry(annotation.schemaRegistry())
         .project(annotation.project());
-    for (boolean isEnabled : annotation.schemaRegistry()) {
-      builder.schemaRegistry(isEnabled);
+    if (annotation.noSchemaRegistry()) {
+      if (annotation.schemaRegistry()) {
+        throw invalid("noSchemaRegistry", "true", "false with schemaRegistry = true");
+      }
+      builder.noSchemaRegistry();
     }
     if (!annotation.projectFolder().isEmpty()) {
       if (!annotation.project()) {

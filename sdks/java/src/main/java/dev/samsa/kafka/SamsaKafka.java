@@ -66,11 +66,11 @@ public @interface SamsaKafka {
   /** Whether clients must connect over TLS. */
   boolean tls() default false;
 
-  /**
-   * Whether to start a schema registry: true, or false, which leaves out the project's schemas. By
-   * default, one starts if the project or the seed has schemas.
-   */
-  boolean[] schemaRegistry() default {};
+  /** Whether to start a schema registry. The project's or a seed's schemas also start one. */
+  boolean schemaRegistry() default false;
+
+  /** Starts no schema registry, and leaves out the project's schemas. */
+  boolean noSchemaRegistry() default false;
 
   /** Starts a schema registry on this port of localhost, unless it is 0. */
   int schemaRegistryPort() default 0;

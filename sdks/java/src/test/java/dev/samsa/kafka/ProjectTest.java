@@ -38,7 +38,7 @@ class ProjectTest {
   }
 
   @Nested
-  @SamsaKafka(projectFolder = EXAMPLES + "shop", schemaRegistry = false)
+  @SamsaKafka(projectFolder = EXAMPLES + "shop", noSchemaRegistry = true)
   class WithoutRegistry {
     @Test
     void leavesOutTheSchemas(TestKafka kafka) {
