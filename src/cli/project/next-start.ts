@@ -27,6 +27,7 @@ import { eraseData } from '../start/erase.ts'
 import { isFree } from '../start/last-ports.ts'
 import { startDetached } from '../start/launch.ts'
 import { plannedPorts, planStart, type StartPlan, withSeed } from '../start/plan.ts'
+import { UsedIds } from '../start/used-ids.ts'
 
 export interface Relaunch {
   readonly plan: StartPlan
@@ -74,6 +75,7 @@ export async function planRelaunch(context: CommandContext, directory: string): 
   const { seeding } = await withSeed(ofStart, plan, log, { isCheck: true })
   rejectUnsupported(plan.config)
   checkListeners(context, staticLayers(plan.config))
+  await new UsedIds(context.fs, plan.directory).check()
   const running = status && { ...status, ports: launch!.ports, clientIds: launch!.clientIds }
   return { plan, environment, seed: seeding?.seed, running }
 }

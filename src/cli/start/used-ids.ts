@@ -27,6 +27,11 @@ export class UsedIds {
     this.#log = log
   }
 
+  async check(): Promise<void> {
+    this.producers()
+    if (this.#read(join(this.#directory, USED_SCHEMA_IDS)) !== undefined) await this.schemas()
+  }
+
   producers(): UsedProducerIds {
     const path = join(this.#directory, USED_PRODUCER_IDS)
     const text = this.#read(path)

@@ -104,6 +104,21 @@ fullTest('an incomplete last line is ignored, and other damage names its remedy'
   await ok('start --detach')
 })
 
+fullTest('a damaged ID file is found before the broker is stopped', async () => {
+  const { write, root, run, ok, status } = await repository({ ...FILES, 'samsa.yaml': FREE_PORTS })
+  await ok('start --detach')
+  const { pid } = await status()
+  for (const file of ['samsa-data/.samsa-schema-ids', 'samsa-data/.samsa-producer-ids']) {
+    write(file, 'text\n')
+    for (const command of ['restart', 'reset --yes']) {
+      expect((await run(command)).error).toMatch(/-ids\s+is\s+damaged/)
+      expect(await status()).toMatchObject({ state: 'running', pid })
+    }
+    fs.rmSync(path.join(root, file))
+  }
+  await ok('restart')
+})
+
 fullTest("a reset names the connected applications, but not Samsa's own clients", async () => {
   const project = `${FREE_PORTS}mqtt-port: 0\nrest-port: 0\ncontrol-port: 0`
   const { run, ok, status } = await repository({ ...FILES, 'samsa.yaml': project })
