@@ -209,6 +209,7 @@ class BrokerServer {
     }
     if (request.name !== 'stop')
       throw usageFailure(`The broker received the unknown command '${String(request.name)}'.`)
+    if (request.next !== undefined) checkNextStart(request.next)
     if (isForeground) this.#next = request.next
     this.#stopRequest.resolve(`samsa ${request.next?.command ?? 'stop'}`)
     return this.#exit.promise
@@ -295,6 +296,16 @@ class BrokerServer {
       this.#exit.resolve({ pid: process.pid, exitCode, staysAlive: this.#next !== undefined })
     }
   }
+}
+
+/** Throws StartFailure. Without the variables, the broker could lose a password or a retention. */
+function checkNextStart(next: Partial<NextStart> | null): void {
+  const isCommand = next?.command === 'restart' || next?.command === 'reset'
+  if (isCommand && typeof next.variables === 'object' && next.variables !== null) return
+  throw new StartFailure(
+    `Nothing was changed, because the broker runs another version of Samsa (${version()}).\n` +
+      "Use that version, or run 'samsa stop' first.",
+  )
 }
 
 /** Removes a directory that was created only for the socket and the record. */
