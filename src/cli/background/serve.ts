@@ -262,6 +262,7 @@ class BrokerServer {
     this.#record({
       pid,
       ports: this.#ready.ports,
+      variableNames: Object.keys(launchVariables(this.#context.environment)),
       running: {
         bootstrapServers,
         clusterId,
@@ -286,6 +287,7 @@ class BrokerServer {
       this.#record({
         pid: undefined,
         running: undefined,
+        ...(exitCode === 0 && { variableNames: undefined }),
         ...(isGone && { lastAddress: undefined }),
       })
     } finally {

@@ -19,6 +19,8 @@ export interface BrokerRecord {
   readonly lastAddress?: string | undefined
   /** Present until the broker's clean stop. It is only shown, and never signalled. */
   readonly pid?: number | undefined
+  /** The variables that configured the broker, until its clean stop or `samsa stop`. */
+  readonly variableNames?: readonly string[] | undefined
   /** Present from the moment the broker is ready until its clean stop. */
   readonly running?: RecordedBroker | undefined
 }
@@ -41,7 +43,7 @@ const LOCAL_ADDRESS = /^(?:\w+:\/\/)?(localhost|127\.0\.0\.1):(\d{1,5})$/
 export function readRecord({ fs }: CommandContext, directory: string): BrokerRecord {
   try {
     const text = readFile(fs, join(directory, BROKER_RECORD))?.toString() ?? '{}'
-    const { ports, isProject, lastAddress, pid, running } = JSON.parse(
+    const { ports, isProject, lastAddress, pid, variableNames, running } = JSON.parse(
       text,
     ) as Partial<BrokerRecord>
     const ofOldFile = readFile(fs, join(directory, LAST_ADDRESS))?.toString()
@@ -58,6 +60,7 @@ export function readRecord({ fs }: CommandContext, directory: string): BrokerRec
       isProject: isProject === true || ofOldFile !== undefined,
       lastAddress: ofOldFile || (typeof lastAddress === 'string' ? lastAddress : undefined),
       pid: Number.isInteger(pid) ? pid : undefined,
+      variableNames: Array.isArray(variableNames) ? variableNames.map(String) : undefined,
       running: urls.every((url) => url === undefined || LOCAL_ADDRESS.test(url))
         ? running
         : undefined,
