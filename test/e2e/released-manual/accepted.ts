@@ -10,4 +10,10 @@ export const RELEASE = '1f4334e20'
  *
  *   'Pass --limit instead of --max': ['names: samsa consume --max VALUE is missing'],
  */
-export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {}
+export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
+  'Set `project: false`, or pass `--no-project` to `samsa embed`, if a fixture must ignore `samsa.yaml`.':
+    ['run -t', 'run --topic', 'embed -t', 'embed --topic'].map(
+      (option) =>
+        `names: samsa ${option} VALUE has the default "by default with the project's layout or 1 partition" instead of "with 1 partition by default"`,
+    ),
+}
