@@ -19,11 +19,13 @@ const ID_SUBJECT = '_samsa-id-'
 export class FormerSchemas {
   readonly #byId = new Map<string, FormerSchema>()
   readonly #byGuid = new Map<string, Set<FormerSchema>>()
+  readonly contexts = new Set<string>()
 
   /** Replaces an earlier schema with the same ID, as after an import. */
   add(schema: FormerSchema): void {
     const context = contextOf(schema.subject)
     this.remove(context, schema.id)
+    this.contexts.add(context)
     this.#byId.set(idKey(context, schema.id), schema)
     getOrCreate(this.#byGuid, schema.guid, () => new Set<FormerSchema>()).add(schema)
   }

@@ -174,17 +174,27 @@ function withId(call: Call): Version[] {
   const { catalog, request, values } = call
   const id = /^-?\d{1,10}$/.test(values[0]!) ? Number(values[0]) : Number.NaN
   const { context, name } = splitSubject(resolveAlias(call, request.query.get('subject') ?? ''))
-  const searched = name !== '' && context === DEFAULT_CONTEXT ? catalog.contexts() : [context]
-  for (const candidate of name === '' ? [] : searched) {
-    const all = catalog.withId(candidate, id)
-    const own = all.findLast(({ subject }) => subject === joinSubject(candidate, name))
-    if (own !== undefined) return [own, ...all.filter((one) => one !== own)]
+  const searched =
+    name !== '' && context === DEFAULT_CONTEXT
+      ? new Set([...catalog.contexts(), ...catalog.former.contexts])
+      : [context]
+  const meaningIn = (candidate: string): Version[] => {
+    const live = catalog.withId(candidate, id)
+    if (live.length > 0) return live
+    const former = catalog.resolvable(catalog.former.withId(candidate, id))
+    return former === undefined ? [] : [former]
   }
-  const all = catalog.withId(context, id)
-  if (all.length > 0) return all
-  const former = catalog.resolvable(catalog.former.withId(context, id))
-  if (former === undefined) throw noSchema(values[0])
-  return [former]
+  for (const candidate of name === '' ? [] : searched) {
+    const wanted = joinSubject(candidate, name)
+    const all = meaningIn(candidate)
+    const own = all.findLast(({ subject }) => subject === wanted)
+    if (own !== undefined) return [own, ...all.filter((one) => one !== own)]
+    // Since a reset, the ID may have been registered again under another subject.
+    if (catalog.former.withId(candidate, id)?.subject === wanted) return all
+  }
+  const all = meaningIn(context)
+  if (all.length === 0) throw noSchema(values[0])
+  return all
 }
 
 function usesOfId(call: Call): Pick<Version, 'subject' | 'version'>[] {
