@@ -25,6 +25,7 @@ import type { RunBroker } from './run-broker.ts'
 import { FoldedLines } from '../waits/timeout-report.ts'
 import { type HazardHooksClass, TestInterceptor } from '../interceptor/interceptor.ts'
 import { clientProcesses } from '../../platform/client-process.ts'
+import { firstProducerIdOf } from '../../broker/first-producer-id.ts'
 import { memoryLimit, memoryStorage } from '../../broker/memory-storage.ts'
 
 /** Where a broker reads the files and URLs that its configuration names. */
@@ -101,7 +102,7 @@ export class TestEnvironment {
   /** `watch` is for `samsa start`, whose other ports need more than `FixtureControls`. */
   async startBroker(
     options: BrokerOptions,
-    fs = options.memory === true ? this.memoryFiles() : nodeFileSystem(),
+    files?: FileSystem,
     watch?: (parts: BrokerInternals) => void,
   ): Promise<RunningBroker> {
     const { clock, network, traffic, detectors } = this
@@ -112,11 +113,14 @@ export class TestEnvironment {
     })
     const processOf = clientProcesses()
     const warn = (line: string): void => this.warnOnce(line)
+    const random = systemRandom()
     const broker = await startBrokerOn(
       {
         clock,
-        random: systemRandom(),
-        fs,
+        random,
+        // The fixture passes its files, which remember the IDs through each of its restarts.
+        firstProducerId: files === undefined ? firstProducerIdOf(options, random) : 0,
+        fs: files ?? (options.memory === true ? this.memoryFiles() : nodeFileSystem()),
         storageLimit: options.memory === true ? memoryLimit(options.config, warn) : undefined,
         workingDirectory: process.cwd(),
         network: network.outer,
