@@ -34,6 +34,26 @@ describe.each(releasesWith('project'))('%s', (commit) => {
     expect(await register('other', recordSchema('Money'))).toBe(written.money)
   })
 
+  test.for([
+    ['into memory', 'samsa-data', ['memory: true']],
+    ['to another data-dir', 'samsa-data', ['data-dir: other']],
+    ['into memory after a start', 'samsa-data', ['', 'memory: true']],
+    ['from a data-dir into memory', 'data', ['data-dir: data\nmemory: true']],
+    ['from a data-dir to samsa-data', 'data', ['data-dir: data', '']],
+  ] as const)('a move %s keeps the meaning of its IDs', async ([, directory, steps], context) => {
+    skipWithout(context, 'signals')
+    const { root, write, ok, status } = await repository()
+    cpSync(recordedPath(commit, 'project/samsa-data'), `${root}/${directory}`, { recursive: true })
+    for (const step of steps) {
+      write('samsa.yaml', PROJECT + step)
+      await ok('restart')
+    }
+    const { producerId, register, schema } = idsOf(await status())
+    expect(await producerId()).toBeGreaterThanOrEqual(written.producerId + 1000)
+    expect(await schema(written.money)).toBe(recordSchema('Money'))
+    expect(await register('new', recordSchema('New'))).toBe(written.gone + 1)
+  })
+
   test('commands do not take another broker for the stopped one', async (context) => {
     skipWithout(context, 'signals')
     const { root, run, ok } = await repository()

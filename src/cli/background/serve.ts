@@ -46,6 +46,7 @@ export interface ServedBroker extends Claimant, Pick<Launch, 'words'> {
 export interface Registration {
   /** Whether commands find another broker in the directory. */
   readonly isTaken: boolean
+  readonly hasSocket: boolean
   readonly lastPorts: Ports
   ready(broker: ReadyBroker): void
 }
@@ -90,13 +91,14 @@ class BrokerServer {
 
   async run(): Promise<{ readonly exitCode: number; readonly next: NextStart | undefined }> {
     const context = this.#context
-    const { directory, dataDirectory, isForeground, inMemory } = this.#broker
+    const { directory, dataDirectory, isForeground, inMemory, isDeclared } = this.#broker
     if (context.serveRequests !== undefined)
       this.#access = isForeground ? await this.#tryToClaim() : await this.#claim()
     this.#recordPresence()
     // A broker notices the removal of the directory that has its data itself.
     const hasData = !inMemory && isSamePath(directory, dataDirectory)
-    if (!hasData || this.#access === 'taken') this.#checkLater()
+    // A project's second broker gives out IDs of its own, so it must never take over the socket.
+    if (this.#access === 'taken' ? !isDeclared : !hasData) this.#checkLater()
     const stopped = Promise.race([context.stopSignal(), this.#stopRequest.promise])
     void stopped.then(() => (this.#state = this.#state === 'stopped' ? 'stopped' : 'stopping'))
     const log = isForeground
@@ -113,6 +115,7 @@ class BrokerServer {
         },
         {
           isTaken: this.#access === 'taken',
+          hasSocket: typeof this.#access === 'object',
           lastPorts: this.#isRecorded() ? readRecord(context, directory).ports : {},
           ready: (broker) => this.#register(broker),
         },

@@ -36,6 +36,7 @@ import { announce, detailsOf } from './banner.ts'
 import { Diagnostics } from './diagnostics.ts'
 import { EventLog } from './event-log.ts'
 import { findingsObserver } from './findings.ts'
+import { IdKeeping } from './id-keeping.ts'
 import { writeClientFiles } from './image-clients.ts'
 import { problemReporter, withRelayedLog } from './launcher-reports.ts'
 import { boundPorts, reusablePorts } from './last-ports.ts'
@@ -44,7 +45,12 @@ import { logOf, planStart, type StartPlan, withPorts, withSeed } from './plan.ts
 import type { RunningBroker, StartBroker } from './running-broker.ts'
 import { withServerLog } from './server-log.ts'
 import { startWithTimeline } from './timeline.ts'
-import { UsedIds } from './used-ids.ts'
+
+/** What the starts of one process share. */
+interface Lasting {
+  readonly startBroker: StartBroker
+  readonly idKeeping: IdKeeping
+}
 
 export async function start(
   first: CommandContext,
@@ -58,10 +64,11 @@ export async function start(
   // The reason for a failed start must reach even a slow reader.
   context.limitLog?.({ hasResults: true })
   const stopped = context.stopSignal()
+  const lasting = { startBroker, idKeeping: new IdKeeping() }
   for (let startedAt = 0; ; startedAt = context.uptime()) {
     const uptime = (): number => context.uptime() - startedAt
     const ofThisStart = { ...context, uptime, stopSignal: () => stopped }
-    const { exitCode, next } = await servePlan(ofThisStart, plan, startBroker)
+    const { exitCode, next } = await servePlan(ofThisStart, plan, lasting)
     if (next === undefined || exitCode !== 0) return exitCode
     context = { ...context, environment: replacedVariables(context.environment, next.variables) }
     plan = await planStart(context, words)
@@ -69,7 +76,7 @@ export async function start(
   }
 }
 
-function servePlan(context: CommandContext, plan: StartPlan, startBroker: StartBroker) {
+function servePlan(context: CommandContext, plan: StartPlan, lasting: Lasting) {
   const { words, options, config, project, directory } = plan
   // A container's addresses mean nothing outside it, and a cluster has a control socket of its own.
   const isListed =
@@ -85,7 +92,7 @@ function servePlan(context: CommandContext, plan: StartPlan, startBroker: StartB
     isDeclared: project !== undefined,
     settings: async () => (await import('./launch.ts')).settingsOf(context, plan),
     run: (served, registration) =>
-      runBroker(withServerLog(withRelayedLog(served)), plan, registration, startBroker).catch(
+      runBroker(withServerLog(withRelayedLog(served)), plan, registration, lasting).catch(
         (error: unknown) => {
           throw withPortAdvice(error, plan)
         },
@@ -101,7 +108,12 @@ function withPortAdvice(error: unknown, { project }: StartPlan): unknown {
 }
 
 /** Loads the seed, chooses the ports, and makes the last checks. Rejects with StartFailure. */
-async function prepare(context: CommandContext, declared: StartPlan, registration: Registration) {
+async function prepare(
+  context: CommandContext,
+  declared: StartPlan,
+  registration: Registration,
+  idKeeping: IdKeeping,
+) {
   const log = logOf(context, declared.config, warningsExceptNotice(declared.config))
   const { plan: seeded, seeding } = await withSeed(context, declared, log)
   const reused = await reusablePorts(context, declared, registration.lastPorts)
@@ -110,9 +122,7 @@ async function prepare(context: CommandContext, declared: StartPlan, registratio
   rejectUnsupported(plan.config)
   rejectSplitCluster(context, plan.config, plan.options.memory)
   writeClientFiles(context, log)
-  // A second broker in the same project has other addresses, and so other clients.
-  const isProjects = plan.project !== undefined && !registration.isTaken
-  const usedIds = isProjects ? new UsedIds(context.fs, plan.directory, log) : undefined
+  const usedIds = await idKeeping.usedIds(context, plan, registration, log)
   return { plan, seeding, log, usedIds, ids: { usedProducerIds: usedIds?.producers() } }
 }
 
@@ -120,9 +130,10 @@ async function runBroker(
   context: CommandContext,
   declared: StartPlan,
   registration: Registration,
-  startBroker: StartBroker,
+  { startBroker, idKeeping }: Lasting,
 ): Promise<number> {
-  const { plan, seeding, log, usedIds, ids } = await prepare(context, declared, registration)
+  const prepared = await prepare(context, declared, registration, idKeeping)
+  const { plan, seeding, log, usedIds, ids } = prepared
   const { config, options, secure } = plan
   const token = portToken(config, context.random)
   const environment = { context, config, log, token }

@@ -1,7 +1,7 @@
 // Deletes the data of the broker that samsa.yaml declares, for `samsa reset`.
 import { StartFailure } from '../../../base/start-failure.ts'
 import { eraseLogDirectory, hasBrokerData } from '../../../storage/directory/erase.ts'
-import { MIRROR_STATE } from '../../../storage/directory/identity.ts'
+import { META_PROPERTIES, MIRROR_STATE } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { createDataDirectory, directoryFailure, lockOrFail } from '../../config/data-directory.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -47,7 +47,9 @@ export async function eraseData(context: CommandContext, plan: StartPlan): Promi
     const lock = await lockOrFail(fs, directory, inUse)
     try {
       createDataDirectory(fs, plan.directory)
-      await recordStoredIds(fs, directory, new UsedIds(fs, plan.directory))
+      // An interrupted reset has already recorded them, and has left only a part of the data.
+      if (exists(context, join(directory, META_PROPERTIES)))
+        await recordStoredIds(fs, [directory], new UsedIds(fs, plan.directory))
       eraseLogDirectory(fs, directory)
     } finally {
       lock.release()

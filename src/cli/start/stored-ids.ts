@@ -1,27 +1,37 @@
-// Finds the IDs in a data directory before a reset deletes it. The project has not recorded those
-// that an earlier release, or a schema registry in another process, has given out.
+// Finds the IDs in data that a reset deletes, or that the broker may stop using. The project has not
+// recorded those that an earlier release, or a schema registry in another process, has given out.
 import { StartFailure } from '../../../base/start-failure.ts'
-import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { storedRecords } from '../../../storage/inspect/stored-records.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { Catalog } from '../../addons/registry/catalog.ts'
 import { type Change, changeOf } from '../../addons/registry/changes.ts'
+import type { IdJournal } from '../../addons/registry/id-journal.ts'
+import { SCHEMAS_TOPIC } from '../../addons/registry/serde/schema-evidence.ts'
 import { inspectDirectory } from '../../broker/lifecycle/inspect-directory.ts'
-import type { UsedIds } from './used-ids.ts'
+import type { IdKinds, UsedIds } from './used-ids.ts'
 
-const SCHEMAS_PARTITION = '_schemas-0'
+/** The `directories` must be formatted. If they disagree on a schema ID, the last one wins. */
+export async function recordStoredIds(
+  fs: FileSystem,
+  directories: readonly string[],
+  used: UsedIds,
+  skipped: IdKinds = { producers: false, schemas: false },
+): Promise<void> {
+  if (!skipped.producers) {
+    const producers = used.producers()
+    const stored = directories.map((each) => nextProducerId(fs, each))
+    producers.record(Math.max(producers.next ?? 0, ...stored))
+  }
+  if (skipped.schemas) return
+  await used.addSchemas((journal) => {
+    for (const directory of directories) addStoredSchemas(fs, directory, journal)
+  })
+}
 
-/** The caller must hold the directory's lock. */
-export async function recordStoredIds(fs: FileSystem, directory: string, used: UsedIds) {
-  // An interrupted reset has already recorded them, and has left only a part of the data.
-  if (fs.stat(join(directory, META_PROPERTIES)) === undefined) return
-  const producers = used.producers()
-  const next = nextProducerId(fs, directory)
-  if (next > (producers.next ?? 0)) producers.record(next)
-  const partition = join(directory, SCHEMAS_PARTITION)
+function addStoredSchemas(fs: FileSystem, directory: string, journal: IdJournal): void {
+  const partition = join(directory, `${SCHEMAS_TOPIC}-0`)
   if (fs.stat(partition)?.kind !== 'directory') return
-  const journal = await used.schemas()
   const catalog = new Catalog('NONE')
   for (const { key, value, timestamp } of storedRecords(fs, partition)) {
     const change = validChange(key, value)

@@ -3,8 +3,10 @@
 // meaning, the broker would drop records as duplicates, and consumers would misread values.
 //
 // The files are in samsa-data even if the records are not, and a reset leaves them.
+import type { Clock } from '../../../base/clock.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
+import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import { USED_PRODUCER_IDS, USED_SCHEMA_IDS } from '../../../storage/directory/identity.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -13,6 +15,13 @@ import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
 import type { IdJournal } from '../../addons/registry/id-journal.ts'
 import type { UsedProducerIds } from '../../broker/broker.ts'
 import { directoryFailure } from '../../config/data-directory.ts'
+
+const MEMORY_DIRECTORY = '/ids'
+
+export interface IdKinds {
+  readonly producers: boolean
+  readonly schemas: boolean
+}
 
 /** The methods fail with StartFailure if a file cannot be read. */
 export class UsedIds {
@@ -27,9 +36,30 @@ export class UsedIds {
     this.#log = log
   }
 
+  /** Returns IDs that last only as long as this process. */
+  static async inMemory(clock: Clock): Promise<UsedIds> {
+    const { MemoryFileSystem } = await import('../../../storage/fs/memory-fs.ts')
+    const fs = new MemoryFileSystem({
+      defer: (run) => clock.endOfTurn(run),
+      now: () => clock.now(),
+    })
+    createDirectory(fs, MEMORY_DIRECTORY)
+    return new UsedIds(fs, MEMORY_DIRECTORY)
+  }
+
+  /** Tells which kinds of ID have a file. */
+  recorded(): IdKinds {
+    const has = (name: string): boolean => this.#fs.stat(join(this.#directory, name)) !== undefined
+    try {
+      return { producers: has(USED_PRODUCER_IDS), schemas: has(USED_SCHEMA_IDS) }
+    } catch (error) {
+      throw directoryFailure(this.#directory, error)
+    }
+  }
+
   async check(): Promise<void> {
     this.producers()
-    if (this.#read(join(this.#directory, USED_SCHEMA_IDS)) !== undefined) await this.schemas()
+    if (this.recorded().schemas) await this.schemas()
   }
 
   producers(): UsedProducerIds {
@@ -37,33 +67,47 @@ export class UsedIds {
     const text = this.#read(path)
     if (text !== undefined && !/^\d{1,16}\s*$/.test(text)) throw damaged(path)
     return {
-      next: text === undefined ? undefined : Number(text),
+      // 0 records only that the stored data had no IDs.
+      next: Number(text ?? 0) || undefined,
       record: (next) => this.#write(path, () => replaceFile(this.#fs, path, `${next}\n`)),
     }
   }
 
   async schemas(): Promise<IdJournal> {
-    const { IdJournal } = await import('../../addons/registry/id-journal.ts')
     const path = join(this.#directory, USED_SCHEMA_IDS)
-    const stored = this.#read(path) ?? ''
     // The file is rewritten before the first addition, and after a failed one. Otherwise a line
     // could follow an incomplete one.
     let isTidy = false
-    const append = (line: string): void =>
+    const journal = await this.#journal((line) =>
       this.#write(path, () => {
-        const wasTidy = isTidy
+        // The file may also have been deleted with samsa-data.
+        const canAppend = isTidy && this.#fs.stat(path) !== undefined
         isTidy = false
-        if (wasTidy) appendTo(this.#fs, path, Buffer.from(line))
+        if (canAppend) appendTo(this.#fs, path, Buffer.from(line))
         else replaceFile(this.#fs, path, journal.compacted())
         isTidy = true
-      })
-    let journal: IdJournal
+      }),
+    )
+    return journal
+  }
+
+  /** Stores everything that `add` records, or nothing after a crash. */
+  async addSchemas(add: (journal: IdJournal) => void): Promise<void> {
+    const path = join(this.#directory, USED_SCHEMA_IDS)
+    const journal = await this.#journal(() => undefined)
+    add(journal)
+    this.#write(path, () => replaceFile(this.#fs, path, journal.compacted()))
+  }
+
+  async #journal(append: (line: string) => void): Promise<IdJournal> {
+    const { IdJournal } = await import('../../addons/registry/id-journal.ts')
+    const path = join(this.#directory, USED_SCHEMA_IDS)
+    const stored = this.#read(path) ?? ''
     try {
-      journal = new IdJournal(stored, append)
+      return new IdJournal(stored, append)
     } catch {
       throw damaged(path)
     }
-    return journal
   }
 
   #read(path: string): string | undefined {

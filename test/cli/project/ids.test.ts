@@ -1,6 +1,7 @@
 // An ID never changes its meaning in a project.
 import fs from 'node:fs'
 import path from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { beforeEach, expect, test } from 'vitest'
 import { fullTest } from '../../support/full-test.ts'
 import { skipWithout } from '../../support/platform.ts'
@@ -36,7 +37,8 @@ async function keepsIds(before: string, after: string, commands: string[]) {
   expect(await producerId()).toBe(producer + 1000)
   expect(await call('GET', '/subjects?deleted=true')).toEqual(['pay-value', 'person-value'])
   expect([await schema(1), await schema(2), await schema(3)]).toEqual([PAY, OWN, PERSON])
-  expect(await schema(1, ':.eu:')).toBe(OWN)
+  expect([await schema(1, ':.eu:'), await schema(1, 'own')]).toEqual([OWN, OWN])
+  expect(await schema(1, 'unknown')).toBe(PAY)
   expect([await register(':.eu:pay', PAY), await register('other', OWN)]).toEqual([2, 2])
 }
 
@@ -54,6 +56,65 @@ for (const [title, before, after, ...commands] of [
   ['a reset with a control port', 'control-port: 0', 'control-port: 0', 'reset --yes'],
 ] as const)
   fullTest(`IDs keep their meaning after ${title}`, () => keepsIds(before, after, [...commands]))
+
+const IN_MEMORY = '--memory --port 0 --schema-registry-port 0 --no-console'
+const EVENTUALLY = { timeout: 60_000, interval: 100 }
+
+for (const options of ['--detach', '--detach --control-port 0', '', '--control-port 0']) {
+  fullTest(`without samsa.yaml, IDs outlast a restart of --memory ${options}`, async () => {
+    const { root, ok, status, foreground } = await repository()
+    const words = `${IN_MEMORY} ${options}`.trim().split(' ')
+    const started = words.includes('--detach') ? undefined : await foreground(words)
+    if (started === undefined) await ok(['start', ...words])
+    const before = idsOf(await status())
+    const producer = await before.producerId()
+    expect(await before.register('pay', PAY)).toBe(1)
+    await ok('restart')
+    const { producerId, register, schema } = idsOf(await status())
+    expect(await producerId()).toBe(producer + 1000)
+    expect([await register('person', PERSON), await schema(1)]).toEqual([2, PAY])
+    if (started === undefined) return
+    await started.end()
+    expect(fs.readdirSync(root)).toEqual(['.git'])
+  })
+}
+
+fullTest(
+  'with a control port, a new broker in memory does not start at producer ID 0',
+  async () => {
+    const { status, foreground } = await repository()
+    const first = await foreground(IN_MEMORY.split(' '))
+    await first.end()
+    await foreground(['--memory', '--no-console', '--control-port', '0', '--port', first.port])
+    expect(await idsOf(await status()).producerId()).toBeGreaterThanOrEqual(1000)
+  },
+)
+
+fullTest("a second broker, with IDs of its own, does not become the project's", async () => {
+  const { ok, status, foreground } = await repository({
+    ...FILES,
+    'samsa.yaml': FREE_PORTS + MEMORY,
+  })
+  await ok('start --detach')
+  await foreground()
+  await ok('stop')
+  // A broker looks for a free socket once per second.
+  await pause(2500)
+  expect((await status()).pid).toBeUndefined()
+})
+
+fullTest('IDs are recorded again after samsa-data was deleted under the broker', async () => {
+  const { root, ok, status, foreground } = await repository({
+    ...FILES,
+    'samsa.yaml': FREE_PORTS + MEMORY,
+  })
+  await foreground()
+  fs.rmSync(path.join(root, 'samsa-data'), { recursive: true })
+  await expect.poll(async () => (await status()).state, EVENTUALLY).toBe('running')
+  expect(await idsOf(await status()).register('own', OWN)).toBe(2)
+  await ok('restart')
+  expect(await idsOf(await status()).schema(2)).toBe(OWN)
+})
 
 fullTest('a seed keeps the IDs without a registry port, until samsa-data is deleted', async () => {
   const withoutRegistry = FREE_PORTS.replace('schema-registry-port: 0\n', '')
