@@ -12,7 +12,7 @@ import {
 import type { Network } from '../net/network.ts'
 import { tcpNetwork, webAccess } from '../net/tcp-network.ts'
 import { clientProcesses } from '../platform/client-process.ts'
-import { firstProducerIdOf } from './first-producer-id.ts'
+import { firstProducerIdOf } from './lifecycle/first-producer-id.ts'
 import { memoryLimit, memoryStorage } from './memory-storage.ts'
 
 /** `watch` is called with the broker's components before they start. */

@@ -288,6 +288,7 @@ export const BROKER_ENTRY_POINTS = [
   'handlers/metadata/internal-topics.ts',
   'lifecycle/budgets.ts',
   'lifecycle/cluster.ts',
+  'lifecycle/first-producer-id.ts',
   'lifecycle/fixture-hooks.ts',
   'lifecycle/inspect-directory.ts',
   'lifecycle/running.ts',

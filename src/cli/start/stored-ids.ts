@@ -1,5 +1,5 @@
-// Finds the IDs in data that a reset deletes, or that the broker may stop using. The project has not
-// recorded those that an earlier release, or a schema registry in another process, has given out.
+// Finds the IDs in data that a reset deletes, or that the broker may stop using. The project has
+// not recorded those that an earlier release, or a schema registry in another process, gave out.
 import { StartFailure } from '../../../base/start-failure.ts'
 import { storedRecords } from '../../../storage/inspect/stored-records.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -21,7 +21,7 @@ export async function recordStoredIds(
   if (!skipped.producers) {
     const producers = used.producers()
     const stored = directories.map((each) => nextProducerId(fs, each))
-    producers.record(Math.max(producers.next ?? 0, ...stored))
+    producers.record(stored.reduce((a, b) => Math.max(a, b), producers.next ?? 0))
   }
   if (skipped.schemas) return
   await used.addSchemas((journal) => {

@@ -25,7 +25,7 @@ import type { RunBroker } from './run-broker.ts'
 import { FoldedLines } from '../waits/timeout-report.ts'
 import { type HazardHooksClass, TestInterceptor } from '../interceptor/interceptor.ts'
 import { clientProcesses } from '../../platform/client-process.ts'
-import { firstProducerIdOf } from '../../broker/first-producer-id.ts'
+import { firstProducerIdOf } from '../../broker/lifecycle/first-producer-id.ts'
 import { memoryLimit, memoryStorage } from '../../broker/memory-storage.ts'
 
 /** Where a broker reads the files and URLs that its configuration names. */

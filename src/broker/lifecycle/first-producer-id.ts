@@ -1,7 +1,7 @@
 // Chooses the first producer ID of a new broker. Producers can outlive a broker in memory. If the
 // next broker at its address reused their IDs, it would drop their records as duplicates.
-import { type Random, randomBelow } from '../../base/random.ts'
-import type { BrokerOptions } from './lifecycle/broker-options.ts'
+import { type Random, randomBelow } from '../../../base/random.ts'
+import type { BrokerOptions } from './broker-options.ts'
 
 /** The number of blocks of 1,000 IDs to choose from. The IDs then still fit in 31 bits. */
 const PRODUCER_ID_BLOCKS = 2_000_000
