@@ -35,7 +35,7 @@ import {
   type SeedSchema,
   type SeedTopic,
 } from './seed.ts'
-import { endOffsetsOf, type Origin } from './topic-writer.ts'
+import { endOffsetsOf, type Provenance } from './topic-writer.ts'
 import { type CreateOptions, createMissingTopics } from './topics.ts'
 
 export interface ApplyOptions extends CreateOptions {
@@ -60,9 +60,13 @@ export interface ApplyOptions extends CreateOptions {
    * names. Default: a reload of the seed's topics.
    */
   readonly resetCommand?: string | undefined
+  /** Whether the topics were just recreated, so that another deletion is no remedy. */
+  readonly isReload?: boolean
   /** The URL of `registry`, for the advice to reload. */
   readonly registryUrl?: string | undefined
 }
+
+type CountedOffsets = SeedOffsets & Pick<Provenance, 'counts'>
 
 const PROGRESS_INTERVAL_MS = 2000
 /**
@@ -118,7 +122,7 @@ function warnOfDifferences(
   { target }: Client,
   seed: Seed,
   { outcomes, ofSchemas }: { outcomes: readonly TopicOutcome[]; ofSchemas: readonly string[] },
-  { log, resetCommand, registryUrl }: ApplyOptions,
+  { log, resetCommand, registryUrl, isReload }: ApplyOptions,
 ): string[] {
   const topics = outcomes
     .map((outcome, i) => ({ alterations: [], ...outcome, name: seed.topics[i]!.name }))
@@ -139,7 +143,7 @@ function warnOfDifferences(
   const needsReload = topics.some((topic) => topic.differences.length > topic.alterations.length)
   const deletions = [
     ...(ofSchemas.length > 0 ? ['Delete the later versions from the registry.'] : []),
-    ...(needsReload ? [reloadAdvice(target, seed, registryUrl)] : []),
+    ...(needsReload && !isReload ? [reloadAdvice(target, seed, registryUrl)] : []),
   ]
   const reset = `To delete all data and load the seed again, run: ${resetCommand}`
   const deletion = deletions.length > 0 && resetCommand ? reset : deletions.join(' ')
@@ -189,7 +193,7 @@ async function applyOffsets(
   const changes: SeedChange[] = []
   for (const declared of seed.offsets) {
     const { group, topic } = declared
-    const offsets = offsetsFor(declared, byName.get(topic.name)!.origin)
+    const offsets = offsetsFor(declared, byName.get(topic.name)!)
     if (offsets === undefined) continue
     const changelogs = changelogsOf(seed, declared)
     // A changelog that was already there may be ahead of the seed's offsets.
@@ -204,10 +208,13 @@ async function applyOffsets(
 }
 
 /** The offsets count the seed's records, so in a topic with other records they would skip those. */
-function offsetsFor(offsets: SeedOffsets, origin: Origin): SeedOffsets | undefined {
+function offsetsFor(
+  offsets: SeedOffsets,
+  { origin, counts }: Provenance,
+): CountedOffsets | undefined {
   const { position, topic } = offsets
   const countsRecords = position !== 'earliest' && outlineOf(topic) !== undefined
-  if (!countsRecords || origin === 'this seed') return offsets
+  if (!countsRecords || origin === 'this seed') return { ...offsets, counts }
   return origin === 'a client' ? { ...offsets, position: 'earliest' } : undefined
 }
 
@@ -239,7 +246,7 @@ function changelogsOf({ topics }: Seed, { group, position }: SeedOffsets): SeedT
  */
 async function commitMissing(
   requests: TopicRequests,
-  { group, topic, position }: SeedOffsets,
+  { group, topic, position, counts: written }: CountedOffsets,
   metadata: string,
   {
     log,
@@ -253,13 +260,14 @@ async function commitMissing(
   const { ends } = await endOffsetsOf(requests, name)
   const counts =
     position === 'latest'
-      ? getOrCreate(recordCounts, topic, () => countRecords(topic, ends.length))
+      ? (written ?? getOrCreate(recordCounts, topic, () => countRecords(topic, ends.length)))
       : []
   const missing = new Map<number, OffsetAndMetadata>()
   for (const [partition, end] of ends.entries()) {
     const offset = typeof position === 'string' ? (counts[partition] ?? 0) : position.get(partition)
     if (offset === undefined || committed?.has(partition)) continue
-    missing.set(partition, { offset: Math.min(offset, end), leaderEpoch: NO_EPOCH, metadata })
+    const limit = written === undefined ? end : Math.min(written[partition] ?? 0, end)
+    missing.set(partition, { offset: Math.min(offset, limit), leaderEpoch: NO_EPOCH, metadata })
   }
   if (missing.size === 0 || isDryRun) return missing.size > 0
   const target = { groupId: group, coordinator: new Coordinator(client, 'group', group) }
@@ -276,9 +284,8 @@ async function commitMissing(
   }
 }
 
-/** Returns the number of seed records in each partition. */
+/** Returns the number of records that were just written to each partition. */
 function countRecords(topic: SeedTopic, existing: number): readonly number[] {
-  const outline = outlineOf(topic)
   // An existing topic can have another partition count than the seed declares.
-  return outline?.countsIn(existing) ?? outline?.countsIn(topic.partitions) ?? []
+  return outlineOf(topic)?.countsIn(existing) ?? []
 }

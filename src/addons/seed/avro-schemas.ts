@@ -34,6 +34,6 @@ export async function adoptAvroSchemas(
 /** Other record files may be missing, as sample data often is in a repository. */
 function isAvro(folder: SeedFolder, file: Field, format: string | undefined): boolean {
   if (format !== undefined) return format === 'avro'
-  if (/\.avro$/i.test(file.text())) return true
-  return folder.has(file) && isAvroFile(folder.start(file, AVRO_MAGIC_BYTES).bytes)
+  if (!folder.has(file)) return /\.avro$/i.test(file.text())
+  return isAvroFile(folder.start(file, AVRO_MAGIC_BYTES).bytes)
 }

@@ -1,9 +1,10 @@
 // Compares a topic that already exists with its declaration in a seed folder.
+import { plural } from '../../../base/number-text.ts'
 import type { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { outlineOf } from './partitioning.ts'
 import { hasLostRecords } from './retention.ts'
 import type { SeedTopic } from './seed.ts'
-import type { Origin } from './topic-writer.ts'
+import type { Provenance } from './topic-writer.ts'
 
 export interface Setting {
   readonly key: string
@@ -35,14 +36,20 @@ export async function differingSettings(
 export async function recordDifferences(
   requests: TopicRequests,
   topic: SeedTopic,
-  origin: Origin,
+  { origin, counts }: Provenance,
+  partitions: number,
 ): Promise<string[]> {
   const outline = outlineOf(topic)
   if (outline === undefined)
     return origin === 'another seed' ? ['it has the records of an earlier seed'] : []
   if (origin === 'a client') return ["it had other records, so the seed's were not written"]
   const hasLost = await hasLostRecords(requests, topic)
+  const written = counts?.length ?? partitions
+  const isMisplaced = written !== partitions && written !== topic.partitions
   return [
+    ...(isMisplaced
+      ? [`the seed's records were written when it had ${plural(written, 'partition')}`]
+      : []),
     ...(origin === 'another seed' ? [CHANGED_INPUTS[outline.generated]] : []),
     ...(hasLost ? ['retention or a client has deleted its oldest records'] : []),
   ]

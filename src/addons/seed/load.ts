@@ -220,9 +220,8 @@ async function readTopic(name: string, field: Field, readers: Readers): Promise<
 
 async function readRecords(items: readonly Field[], rules: TopicRules, readers: Readers) {
   const isSkipped = readers.options.isStructureOnly || readers.skipped.has(rules.name)
-  if (!isSkipped) return readers.loader.read(items, rules)
   if (rules.freeSubject !== undefined) await adoptAvroSchemas(items, rules.freeSubject, readers)
-  return undefined
+  return isSkipped ? undefined : readers.loader.read(items, rules)
 }
 
 function readSetting(key: string, field: Field): [string, string] {

@@ -9,8 +9,8 @@ import type { SeedChange } from './report.ts'
 import type { SeedTopic } from './seed.ts'
 import {
   endOffsetsOf,
-  type Origin,
   originOfRecords,
+  type Provenance,
   SIZE_KEY,
   type WriteOptions,
   type WriteOutcome,
@@ -18,15 +18,14 @@ import {
 } from './topic-writer.ts'
 import { DEFERRED_KEYS } from './topics.ts'
 
-export interface TopicOutcome {
+/** Its origin is 'this seed' if the topic has no other records. */
+export interface TopicOutcome extends Provenance {
   readonly changes: readonly SeedChange[]
   /** Clauses such as `it has 1 partition instead of 3`. */
   readonly differences: readonly string[]
   readonly writtenRecords: number
   /** Whether the seed has records for the topic, and they were skipped. */
   readonly isKept: boolean
-  /** Who wrote the topic's first records. It is 'this seed' if the topic has no others. */
-  readonly origin: Origin
   /** The options of `samsa topics alter`, with one item for each difference that they remove. */
   readonly alterations?: readonly (readonly string[])[]
 }
@@ -61,14 +60,14 @@ export async function migrateTopic(
   const settings = (await differingSettings(requests, topic)).filter(
     ({ key }) => isSkipped || !DEFERRED_KEYS.has(key),
   )
-  const origin = isSkipped ? await originOfRecords(requests, topic) : undefined
+  const found = isSkipped ? await originOfRecords(requests, topic) : undefined
   const differences = [
     ...(ends.length === topic.partitions ? [] : [partitionsDifference(topic, ends.length)]),
     ...settings.map(settingDifference),
-    ...(origin ? await recordDifferences(requests, topic, origin) : []),
+    ...(found ? await recordDifferences(requests, topic, found, ends.length) : []),
   ]
   const alterations = alterationsOf(topic, ends.length, settings)
-  return { ...outcomeOf(topic, written, [], differences), ...(origin && { origin }), alterations }
+  return { ...outcomeOf(topic, written, [], differences), ...found, alterations }
 }
 
 /** The seed's records depend on the partition count and the size limit, so those need a reload. */

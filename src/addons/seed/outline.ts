@@ -12,13 +12,11 @@ import { type LoadOptions, loadSeed } from './load.ts'
 import { Markers } from './markers.ts'
 import { outlineOf } from './partitioning.ts'
 import type { RecordOutline, Seed, SeedTopic } from './seed.ts'
-import { endOffsetsOf } from './topic-writer.ts'
+import { endOffsetsOf, originOfRecords } from './topic-writer.ts'
 
 /** It is plain JSON. */
 export interface SeedOutline {
   readonly inputs: InputSummary
-  /** The subject of each schema. */
-  readonly subjects: readonly string[]
   /** The topics that have records. */
   readonly topics: readonly TopicOutline[]
   readonly offsets: readonly {
@@ -32,7 +30,7 @@ interface TopicOutline
   extends Omit<RecordOutline, 'countsIn'>, Pick<SeedTopic, 'name' | 'partitioner'> {
   /** The topic's partition count in the cluster. The outline holds only for that count. */
   readonly partitions: number
-  /** The records per partition, for that count and for the seed's, if the records fit. */
+  /** The records per partition, for that count, the seed's and the one they were written with. */
   readonly layouts: readonly (readonly number[])[]
 }
 
@@ -54,6 +52,10 @@ export async function outlineIn(
   const present = { ...loaded, topics: loaded.topics.filter(({ name }) => counts.has(name)) }
   const seed = placeCopies(present, new Map(used))
   const placed = new Map(seed.topics.map((topic) => [topic.name, topic]))
+  const requests = new TopicRequests(client)
+  const withRecords = seed.topics.filter((topic) => outlineOf(topic) !== undefined)
+  const origins = await finishAll(withRecords.map((topic) => originOfRecords(requests, topic)))
+  const written = new Map(withRecords.map(({ name }, i) => [name, origins[i]!.counts?.length]))
   const topics = loaded.topics.flatMap((declared): TopicOutline[] => {
     const topic = placed.get(declared.name) ?? declared
     const outline = outlineOf(topic)
@@ -61,7 +63,8 @@ export async function outlineIn(
     const { name, partitioner } = topic
     const { hash, maxBatchBytes, generated } = outline
     const partitions = counts.get(name) ?? 0
-    const layouts = [...new Set([partitions || topic.partitions, topic.partitions])]
+    const layouts = [...new Set([partitions, topic.partitions, written.get(name) ?? 0])]
+      .filter((count) => count > 0)
       .map((count) => outline.countsIn(count))
       .filter((layout) => layout !== undefined)
     return [{ name, partitioner, hash, maxBatchBytes, generated, partitions, layouts }]
@@ -71,7 +74,7 @@ export async function outlineIn(
     topic: topic.name,
     position: typeof position === 'string' ? position : [...position],
   }))
-  return { inputs, subjects: loaded.schemas.map(({ subject }) => subject), topics, offsets }
+  return { inputs, topics, offsets }
 }
 
 /**
@@ -89,9 +92,6 @@ export async function loadOutlined(
   const skippedTopics = new Set(outlines.keys())
   for (const name of needed) skippedTopics.delete(name)
   const seed = await loadSeed({ ...options, skippedTopics })
-  // An Avro file without records adds its schema only if it is skipped.
-  if (seed.schemas.map(({ subject }) => subject).join() !== outline.subjects.join())
-    return undefined
   const topics = new Map(
     seed.topics.map((topic) => [topic.name, withOutline(topic, outlines.get(topic.name))]),
   )

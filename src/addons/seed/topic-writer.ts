@@ -51,6 +51,18 @@ export interface WriteOutcome {
 
 export type Origin = 'this seed' | 'another seed' | 'a client' | 'unknown'
 
+export interface Provenance {
+  readonly origin: Origin
+  /** If this seed wrote the records earlier, their number in each partition of that time. */
+  readonly counts?: readonly number[] | undefined
+}
+
+interface OldestRecord {
+  readonly partition: number
+  readonly offset: number
+  readonly producerId: number
+}
+
 interface Plan {
   readonly name: string
   readonly parts: readonly (readonly SeedRecord[])[]
@@ -118,42 +130,48 @@ export async function writeTopic(
  * Tells from its producer ID who wrote the oldest record of a topic that has had records. The
  * origin is unknown if retention or compaction may have removed the seed's records.
  */
-export async function originOfRecords(requests: TopicRequests, topic: SeedTopic): Promise<Origin> {
+export async function originOfRecords(
+  requests: TopicRequests,
+  topic: SeedTopic,
+): Promise<Provenance> {
   const { name } = topic
   const outline = outlineOf(topic)
   const { topicId, ends } = await endOffsetsOf(requests, name)
-  // Partitions may have been added since, to the topic or to the seed.
-  const layouts = [...new Set([ends.length, topic.partitions])]
-    .map((count) => outline?.countsIn(count))
-    .filter((counts) => counts !== undefined)
-  const isSeeded = (index: number) => layouts.every((counts) => counts[index])
   const used = [...ends.keys()].filter((index) => ends[index]! > 0)
   const ranges = await rangesOf(requests, name, ends)
   const oldestIn = (partition: number) => oldestRecord(requests, ranges[partition]!)
-  if (outline === undefined) {
-    const all = await finishAll(used.map(oldestIn))
-    return all.some((one) => one && one.producerId >= MIN_SEED_PRODUCER_ID)
-      ? 'another seed'
-      : 'unknown'
-  }
-  const partition = used.find(isSeeded) ?? used[0]
+  const lastSeeded = async () => (await finishAll(used.map(oldestIn))).findLast(isFromSeed)
+  if (outline === undefined) return { origin: (await lastSeeded()) ? 'another seed' : 'unknown' }
+
+  const present = outline.countsIn(ends.length)
+  const partition = used.find((index) => present?.[index]) ?? used[0]
   const oldest = partition === undefined ? undefined : await oldestIn(partition)
-  if (oldest === undefined) return 'unknown'
-  const { producerId, offset } = oldest
-  if (producerId < MIN_SEED_PRODUCER_ID) return offset === 0 ? 'a client' : 'unknown'
-  const isWrittenWith = (limit: number): boolean =>
-    layouts.some(
-      (counts) => producerIdOf(topicId, fingerprintOf(topic, counts, limit)) === producerId,
-    )
-  if (isWrittenWith(outline.maxBatchBytes)) return 'this seed'
+  const producerOf = (counts: readonly number[], limit: number): number =>
+    producerIdOf(topicId, fingerprintOf(topic, counts, limit))
+  if (present && oldest?.producerId === producerOf(present, outline.maxBatchBytes))
+    return { origin: 'this seed', counts: present }
+
+  const seeded = await lastSeeded()
+  if (seeded === undefined) return { origin: oldest?.offset === 0 ? 'a client' : 'unknown' }
   const { configs } = await requests.describeConfigs(name, [SIZE_KEY])
-  return isWrittenWith(Number(configs[0]?.value)) ? 'this seed' : 'another seed'
+  const limits = [outline.maxBatchBytes, Number(configs[0]?.value)]
+  // Partitions may have been added since the records were written, but never removed.
+  for (let partitions = seeded.partition + 1; partitions <= ends.length; partitions++) {
+    const counts = partitions === ends.length ? present : outline.countsIn(partitions)
+    if (counts && limits.some((limit) => producerOf(counts, limit) === seeded.producerId))
+      return { origin: 'this seed', counts }
+  }
+  return { origin: 'another seed' }
+}
+
+function isFromSeed(record: OldestRecord | undefined): boolean {
+  return record !== undefined && record.producerId >= MIN_SEED_PRODUCER_ID
 }
 
 async function oldestRecord(requests: TopicRequests, range: OffsetRange) {
-  let oldest: { readonly producerId: number; readonly offset: number } | undefined
+  let oldest: OldestRecord | undefined
   await requests.scan(range, ([first]) => {
-    oldest = { producerId: first!.producerId, offset: first!.offset }
+    oldest = { partition: range.partition, producerId: first!.producerId, offset: first!.offset }
     return false
   })
   return oldest

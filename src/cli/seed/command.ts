@@ -140,6 +140,7 @@ async function seedWith(
     registry,
     registryUrl,
     resetCommand: await resetCommandFor(context, directory, options),
+    isReload: options.reload,
     isDryRun: options['dry-run'],
     isDurable: true,
     keepsRecords: true,

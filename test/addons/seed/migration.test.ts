@@ -51,6 +51,14 @@ test('names all remaining differences in one warning, with the way back', async 
   ])
 })
 
+test('advises no deletion to a reload that a client got ahead of', async () => {
+  const target = await startTarget()
+  await writeOwn(target.client, 'used')
+  const seed = await load({ 'seed.yaml': 'topics: {used: {records: [{value: a}]}}' })
+  await target.apply(seed, { resetCommand: 'samsa reset', isReload: true })
+  expect(target.warnings).toEqual([expect.stringMatching(/were not written\.$/)])
+})
+
 const offsetsOf = async ({ client }, group) =>
   Object.fromEntries((await committedOffsets(client, group)).get('orders') ?? [])
 const withGroups = (values, groups = true) =>

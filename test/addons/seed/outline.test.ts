@@ -7,6 +7,7 @@ import { committedOffsets } from '../../../src/client/admin/group-offsets.ts'
 import { deleteGroup } from '../../../src/client/admin/groups.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { produce } from '../../../src/client/index.ts'
+import { AVRO_FILES } from './avro-files.ts'
 import { avro, lines, loadOptions, startTarget } from './harness.ts'
 
 const records = Array.from({ length: 9 }, (_, i) => ({ key: { id: i }, value: { id: i } }))
@@ -95,3 +96,55 @@ test('it does not hold after any change of an input', async () => {
   for (const key of ['message.max.bytes', 'log.message.timestamp.before.max.ms'])
     expect(await loadOutlined(loadOptions(FILES, { [key]: '5000' }), outline)).toBeUndefined()
 })
+
+const CONTAINER = Buffer.from(AVRO_FILES.null, 'base64')
+const SYNC = '0123456789abcdef'
+
+test.each([
+  ['nothing', '', []],
+  ['JSON lines', lines([{ value: 'a' }]), []],
+  ['only a header', CONTAINER.subarray(0, CONTAINER.indexOf(SYNC) + SYNC.length), ['t-value']],
+  ['records', CONTAINER, ['t-value']],
+])('an .avro file with %s adds the same schemas if it is skipped', async (_, file, subjects) => {
+  const options = loadOptions({ 'seed.yaml': 'topics: {t: {records: a.avro}}', 'a.avro': file })
+  for (const skippedTopics of [new Set<string>(), new Set(['t'])]) {
+    const { schemas } = await loadSeed({ ...options, skippedTopics })
+    expect(schemas.map(({ subject }) => subject)).toEqual(subjects)
+  }
+})
+
+test.each([
+  [1, 3, 1, 'it has 3 partitions instead of 1'],
+  [1, 3, 3, "the seed's records were written when it had 1 partition"],
+  [4, 5, 5, "the seed's records were written when it had 4 partitions"],
+  [4, 4, 2, 'it has 4 partitions instead of 2'],
+  [4, 4, 3, 'it has 4 partitions instead of 3'],
+  [4, 4, 6, 'it has 4 partitions instead of 6'],
+])(
+  'records seeded in %i of now %i partitions are recognized by a seed with %i',
+  async (written, present, declared, difference) => {
+    const { client, apply, records: recordsOf } = await startTarget()
+    const topicWith = (partitions: number) =>
+      `topics: {t: {partitions: ${partitions}, records: [{key: ann, value: a}, {key: bob, value: b}]}}`
+    await apply(await loadSeed(loadOptions({ 'seed.yaml': topicWith(written) })))
+    const seededIn = (await recordsOf('t')).map(({ partition }) => partition)
+    const counts = Array.from({ length: present }, (_, i) => seededIn.filter((p) => p === i).length)
+    if (present > written) await increasePartitions(client, ['t'], present)
+    const own = counts.map((_, partition) => ({ key: null, value: Buffer.from('own'), partition }))
+    await produce(client, 't', own, {})
+
+    const text = `${topicWith(declared)}\ngroups: {g: {offsets: {t: latest}}}`
+    const options = loadOptions({ 'seed.yaml': text })
+    const check = async (applied) => {
+      const { differences } = await apply(applied)
+      const offsets = (await committedOffsets(client, 'g')).get('t')!
+      expect(counts.map((_, partition) => offsets.get(partition))).toEqual(counts)
+      expect(differences).toEqual([`Topic t differs from the seed: ${difference}.`])
+      await deleteGroup(client, 'g')
+    }
+    const inputs = new SeedInputs()
+    const seed = await loadSeed({ ...options, inputs })
+    await check(seed)
+    await check(await loadOutlined(options, await outlineIn(client, seed, inputs.summary())))
+  },
+)
