@@ -18,3 +18,6 @@ export const BACKGROUND_FILES: readonly string[] = [
   PREVIOUS_BROKER_LOG,
   `${PREVIOUS_BROKER_LOG}.tmp`,
 ]
+
+/** Lists the nodes in the directory of `samsa cluster`. */
+export const CLUSTER_FILE = 'cluster.json'

@@ -25,7 +25,7 @@ import {
   USED_SCHEMA_IDS,
   writeMetaProperties,
 } from '../../../storage/directory/identity.ts'
-import { BACKGROUND_FILES } from '../../../storage/directory/background-files.ts'
+import { CLUSTER_FILE, BACKGROUND_FILES } from '../../../storage/directory/background-files.ts'
 import { RESERVE_FILE } from '../../../storage/directory/reserve.ts'
 import { withKind } from '../../../base/failure-kind.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
@@ -260,7 +260,7 @@ export function rejectUnknownFiles(fs: FileSystem, directory: string): void {
   const foreign = names.filter((name) => !isAllowedFile(fs, directory, name))
   // The user's files were already there when this was a data directory.
   if (foreign.length === 0 || names.includes(ERASED)) return
-  if (foreign.includes('cluster.json')) {
+  if (foreign.includes(CLUSTER_FILE)) {
     throw new StartFailure(
       `${directory} contains the nodes of a cluster. Start them with 'samsa cluster start ` +
         `--data-dir ${directory}'.`,

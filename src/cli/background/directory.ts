@@ -1,5 +1,6 @@
 // A broker is identified by its data directory, which holds its control socket and, in the
 // background, its log. With --memory, no topics or metadata are stored there.
+import { CLUSTER_FILE } from '../../../storage/directory/background-files.ts'
 import { isSamePath, join } from '../../../storage/fs/path.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Advice } from '../shared/alias.ts'
@@ -34,7 +35,7 @@ export async function selectedDirectory(
   if (context.fs.stat(directory)?.kind === 'file') {
     throw new StartFailure(`${directory} is a file. Pass a data directory with --data-dir.`)
   }
-  if (context.fs.stat(join(directory, 'cluster.json')) === undefined) return directory
+  if (context.fs.stat(join(directory, CLUSTER_FILE)) === undefined) return directory
   throw new StartFailure(
     `${directory} contains the nodes of a cluster. Run 'samsa cluster status --data-dir ` +
       `${shellWord(directory)}' to see them.`,

@@ -1,12 +1,13 @@
 // Converts the data directory of a single broker into that of a cluster's first node by moving its
 // files into node1/. meta.properties moves first, so that the remaining files are never mistaken
 // for a complete data directory. After a crash, the next start resumes the move.
+import { CLUSTER_FILE } from '../../../storage/directory/background-files.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { inspectDirectory } from '../../broker/lifecycle/inspect-directory.ts'
 import { claimDataDirectory } from '../../config/data-directory.ts'
-import { CLUSTER_FILE, type ClusterPlan, dataDirectory, nodeIds } from './plan.ts'
+import { type ClusterPlan, dataDirectory, nodeIds } from './plan.ts'
 
 /**
  * Moves the files. Throws StartFailure without changing anything if the broker cannot become part

@@ -7,6 +7,7 @@ import path from 'node:path'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
+import { CLUSTER_FILE } from '../../../storage/directory/background-files.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -41,7 +42,6 @@ export function withDataDirOption(text: string, directory: string): string {
 const CLUSTER_COMMAND_PATTERN =
   /\bsamsa cluster (?:start|status|kill|pause|resume|restart|add|stop|hand-over)\b(?: \d+)?/g
 
-export const CLUSTER_FILE = 'cluster.json'
 /** A node's controller port is its client port plus this offset. */
 export const CONTROLLER_PORTS = 100
 export const SECURE_LISTENER = 'SECURE'

@@ -1,6 +1,6 @@
 // Finds the broker or cluster of the project that the user is working in.
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
-import { CONTROL_SOCKET } from '../../../storage/directory/background-files.ts'
+import { CLUSTER_FILE, CONTROL_SOCKET } from '../../../storage/directory/background-files.ts'
 import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -15,7 +15,7 @@ import {
 } from './background-control.ts'
 import { isAnswering, readRecord, type RecordedBroker } from './broker-record.ts'
 import type { BrokerDetails, CommandContext } from './context.ts'
-import { CLUSTER_DIRECTORY, CLUSTER_PLAN, findProject } from './project-folder.ts'
+import { CLUSTER_DIRECTORY, findProject } from './project-folder.ts'
 import { declaredFolder, exists } from '../../project/folder.ts'
 import { withProgress } from './with-progress.ts'
 
@@ -140,7 +140,7 @@ async function cluster(
   context: CommandContext,
   directory: string,
 ): Promise<ProjectBroker | undefined> {
-  if (!mayListen(context, join(directory, CLUSTER_SOCKET), join(directory, CLUSTER_PLAN)))
+  if (!mayListen(context, join(directory, CLUSTER_SOCKET), join(directory, CLUSTER_FILE)))
     return undefined
   const request = withProgress(context, 'respond', requestClusterStatus(directory))
   const status = await request.catch((error) => rejectSilent(directory, error))
@@ -182,7 +182,7 @@ function rejectSilent(directory: string, error: unknown): never {
 /** Returns the address of a cluster's first node, unless its plan is missing or unreadable. */
 function plannedAddress({ fs }: CommandContext, directory: string): string | undefined {
   try {
-    const text = readFile(fs, join(directory, CLUSTER_PLAN))?.toString() ?? '{}'
+    const text = readFile(fs, join(directory, CLUSTER_FILE))?.toString() ?? '{}'
     const { port } = JSON.parse(text) as { readonly port?: unknown }
     return typeof port === 'number' ? `localhost:${port}` : undefined
   } catch {

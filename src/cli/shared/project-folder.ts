@@ -1,4 +1,5 @@
 // Finds the directories in which the project's broker and cluster have their files.
+import { CLUSTER_FILE } from '../../../storage/directory/background-files.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { isSamePath, join } from '../../../storage/fs/path.ts'
 import { logDirectoryIn } from '../../config/load.ts'
@@ -9,7 +10,6 @@ import type { CommandContext } from './context.ts'
 
 export const DATA_DIRECTORY = 'samsa-data'
 export const CLUSTER_DIRECTORY = 'samsa-cluster'
-export const CLUSTER_PLAN = 'cluster.json'
 
 export interface ProjectPlaces {
   /** The nearest folder that has samsa.yaml, .git, a broker or a cluster. */
@@ -23,7 +23,7 @@ const MARKS = [
   PROJECT_FILE,
   '.git',
   join(DATA_DIRECTORY, META_PROPERTIES),
-  join(CLUSTER_DIRECTORY, CLUSTER_PLAN),
+  join(CLUSTER_DIRECTORY, CLUSTER_FILE),
 ]
 
 export async function findProject(context: CommandContext): Promise<ProjectPlaces> {
