@@ -82,7 +82,9 @@ async function rejectOtherOptions(
   const launch = await launchOf(context, wanted.directory)
   const settings = await wanted.settingsAfter(launch)
   const names = new Set([...Object.keys(settings), ...Object.keys(launch.settings)])
-  const changed = [...names].filter((name) => settings[name] !== launch.settings[name])
+  const changed = [...names]
+    .filter((name) => settings[name] !== launch.settings[name])
+    .map((name) => (name === 'log.dir' ? 'the data directory' : name))
   if (changed.length === 0) return
   const loss = inMemory ? '\nThat deletes all of its data, which is only in memory.' : ''
   throw new StartFailure(
@@ -105,6 +107,9 @@ function adviceFor(context: CommandContext, { directory, words }: WantedBroker, 
   const changed = Object.entries(launchVariables(context.environment))
     .filter(([name, value]) => launch.variables[name] !== value)
     .map(([name]) => name)
-  const variables = changed.length === 0 ? '' : ` with the same ${changed.join(', ')}`
-  return `Run ${restart}${variables} to apply the change.`
+  if (changed.length === 0) return `Run ${restart} to apply the change.`
+  return (
+    `Run ${restart} with the same ${changed.join(', ')} to apply the change.\n` +
+    `Or run '${commandFor(context, 'stop', directory)}', and then this command again.`
+  )
 }

@@ -17,7 +17,7 @@ import {
   isInUse,
   selectedDirectory,
 } from './directory.ts'
-import { readRecord } from '../shared/broker-record.ts'
+import { readRecord, writeRecord } from '../shared/broker-record.ts'
 import { brokerIn, clusterAdvice } from '../shared/project-broker.ts'
 import { withProgress } from '../shared/with-progress.ts'
 import { POLL_INTERVAL_MS } from './progress.ts'
@@ -57,8 +57,15 @@ export async function stop(context: CommandContext, words: readonly string[]): P
   await rejectIfInUse(context, directory)
   const advice = options['data-dir'] === undefined && (await clusterAdvice(context, 'stop'))
   if (advice) throw new StartFailure(advice)
+  forgetVariables(context, directory)
   context.out(`No broker is running in ${directory}.\n`)
   return 0
+}
+
+/** A killed broker leaves the names of its variables, which `samsa restart` would require. */
+function forgetVariables(context: CommandContext, directory: string): void {
+  const { variableNames, ...record } = readRecord(context, directory)
+  if (variableNames?.length) writeRecord(context, directory, record)
 }
 
 /** Returns false if no broker listens in the directory. Rejects with StartFailure. */

@@ -17,6 +17,7 @@ import { launchOf } from '../background/reuse.ts'
 import { describeStatus } from '../background/status.ts'
 import { rejectIfInUse, stopBroker } from '../background/stop.ts'
 import type { BrokerStatus, Launch, NextStart } from '../shared/background-control.ts'
+import { readRecord } from '../shared/broker-record.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { errorText } from '../shared/error-text.ts'
 import { clusterAdvice, statusIn } from '../shared/project-broker.ts'
@@ -57,9 +58,6 @@ export async function planRelaunch(context: CommandContext, directory: string): 
     machine?.changeDirectory(launch.workingDirectory)
   }
   const environment = nextEnvironment(launch?.variables ?? {}, context.environment)
-  const kept = keptNames(context, environment)
-  if (kept !== '')
-    context.error(errorText(context, `Keeping the broker's ${kept} until 'samsa stop'.`))
   const ofStart = { ...context, environment }
   const plan = await planStart(ofStart, launch?.words ?? ['--detach'])
   if (launch === undefined && plan.project === undefined) throw notRunning(context, directory)
@@ -85,6 +83,19 @@ function keptNames(context: CommandContext, next: Environment): string {
   return Object.keys(launchVariables(next))
     .filter((name) => context.environment[name] === undefined)
     .join(', ')
+}
+
+/** Throws StartFailure if the caller lacks a variable of a broker that did not stop cleanly. */
+export function rejectLostVariables(context: CommandContext, directory: string): void {
+  const { variableNames = [] } = readRecord(context, directory)
+  const launched = Object.fromEntries(variableNames.map((name) => [name, 'unknown']))
+  const lost = keptNames(context, nextEnvironment(launched, context.environment))
+  if (lost === '') return
+  throw new StartFailure(
+    `The last broker had ${lost}, which Samsa lost because that broker did not stop cleanly.\n` +
+      'Start it as you did before, or set the same variables for this command.\n' +
+      `To start without them, run '${commandFor(context, 'stop', directory)}' first.`,
+  )
 }
 
 async function rejectOtherBrokers(context: CommandContext, directory: string): Promise<void> {
@@ -150,13 +161,15 @@ export async function relaunch(
 ): Promise<number> {
   const { plan, environment, running } = next
   const variables = launchVariables(environment)
+  const kept = keptNames(context, environment)
+  if (kept !== '')
+    context.error(errorText(context, `Keeping the broker's ${kept} until 'samsa stop'.`))
   if (running !== undefined) await stopBroker(context, plan.directory, { command, variables })
   let exitCode = EXIT_FAILURE
   try {
     exitCode = await startAgain(context, next, command)
     return exitCode
   } finally {
-    const kept = keptNames(context, environment)
     if (exitCode !== 0 && kept !== '')
       context.error(
         errorText(context, `The broker has stopped, so set ${kept} again for its next start.`),

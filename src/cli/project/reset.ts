@@ -69,7 +69,8 @@ export async function reset(context: CommandContext, words: readonly string[]): 
   if (running !== undefined) await checkPorts(context, next)
   context.error(applicationsNotice(running?.clientIds ?? []))
   if (!options.yes) {
-    context.error(`This deletes all topics, records, groups and schemas in ${place}.\n`)
+    const where = directory === undefined ? ' memory.' : `:\n  ${place}`
+    context.error(`This deletes all topics, records, groups and schemas in${where}\n`)
     await confirm(context, 'samsa reset')
   }
   if (running !== undefined) return relaunch(context, next, 'reset')

@@ -5,7 +5,14 @@ import { BY_ADDRESS, DIRECTORY_OPTION, selectedDirectory } from '../background/d
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { StartPlan } from '../start/plan.ts'
-import { checkPorts, checkSchemas, keepsData, planRelaunch, relaunch } from './next-start.ts'
+import {
+  checkPorts,
+  checkSchemas,
+  keepsData,
+  planRelaunch,
+  rejectLostVariables,
+  relaunch,
+} from './next-start.ts'
 
 export const restartDeclaration = {
   name: 'restart',
@@ -25,12 +32,16 @@ export const restartDeclaration = {
 export async function restart(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options } = parseArguments(restartDeclaration, words)
   const next = await planRelaunch(context, await selectedDirectory(context, options['data-dir']))
-  if (next.running === undefined) context.error('No broker was running, so a new one starts.\n')
-  else {
+  if (next.running === undefined) {
+    rejectLostVariables(context, next.plan.directory)
+    context.error('No broker was running, so a new one starts.\n')
+  } else {
     checkStoredData(context, next.plan)
     await checkPorts(context, next)
     await checkSchemas(context, next)
-    if (!next.running.inMemory && !keepsData(context, next))
+    if (next.running.inMemory)
+      context.error('The broker loses its data, which is only in memory.\n')
+    else if (!keepsData(context, next))
       context.error(`The broker no longer uses ${next.running.dataDirectory}, whose data stays.\n`)
   }
   return relaunch(context, next, 'restart')

@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { launchVariables, nextEnvironment } from '../../../src/cli/background/launch-variables.ts'
-import { serveRequests } from '../../../src/cli/process/control-channel.ts'
+import { sendRequest, serveRequests } from '../../../src/cli/process/control-channel.ts'
 import { brokerChannel } from '../../../src/cli/shared/background-control.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { fullTest } from '../../support/full-test.ts'
@@ -46,7 +46,7 @@ test.for(['background', 'foreground'])(
 
     const env = { KAFKA_LOG_RETENTION_MS: '5000' }
     expect((await run('start --detach', { env })).error).toMatch(
-      /other options: log.retention.ms.\nRun '.*restart' with the same KAFKA_LOG_RETENTION_MS to/,
+      /other options: log.retention.ms.\nRun '.*restart' with the same KAFKA_LOG_RETENTION_MS to.*\nOr run '.*stop'/,
     )
     expect((await run('restart', { env })).error).toContain("broker's SAMSA_TOKEN until")
     await ok('start --detach', { env })
@@ -100,4 +100,55 @@ fullTest('a broker that does not report its variables is left running', async ()
   for (const line of ['restart', 'reset --yes', 'start --detach'])
     expect((await run(line)).error).toMatch(/stop', and start it again. An earlier version/)
   expect(received).not.toContain('stop')
+})
+
+test('a request to start again without the variables leaves the broker running', async () => {
+  const { root, foreground, status } = await repository({ 'samsa.yaml': FILE })
+  await foreground()
+  const channel = brokerChannel(path.join(root, 'samsa-data'))
+  for (const next of ['reset', { command: 'reset' }, { command: 'other', variables: {} }])
+    await expect(sendRequest(channel, { name: 'stop', next }, 0)).rejects.toThrow('another version')
+  expect((await status()).state).toBe('running')
+})
+
+test('a restart after a kill requires the variables, until stop forgets them', async () => {
+  const { run, ok, foreground, status } = await repository({ 'samsa.yaml': FILE })
+  const startAndKill = async () => {
+    const { pid, exited } = await foreground([], { env: LAUNCH })
+    process.kill(pid!, 'SIGKILL')
+    await exited
+  }
+  await startAndKill()
+  expect(await run('restart', { env: { SAMSA_TOKEN: SECRET } })).toMatchObject({
+    code: 1,
+    error: expect.stringMatching(/had KAFKA_LOG_RETENTION_MS, which[^]*stop'/),
+  })
+  expect((await status()).state).toBe('stopped')
+  await ok('restart', { env: LAUNCH })
+  await ok('stop')
+  await startAndKill()
+  await ok('stop')
+  await ok('restart')
+})
+
+fullTest('a restart says what it keeps and loses only if it goes ahead', async () => {
+  const { write, run, ok } = await repository({ 'samsa.yaml': `${FILE}memory: true\n` })
+  await ok('start --detach', { env: LAUNCH })
+  expect((await run('reset')).error).not.toContain('Keeping')
+  expect((await run('restart')).error).toMatch(/only in memory[^]*Keeping/)
+  write('samsa.yaml', 'unknown: 1')
+  expect((await run('restart')).error).not.toMatch(/only in memory|Keeping/)
+})
+
+fullTest('a reset deletes nothing if the seed does not fit into its heap', async () => {
+  const { run, ok, values } = await repository({
+    'samsa.yaml': `${FILE}seed: seed`,
+    'seed/seed.yaml': 'topics: {big: {records: r.jsonl}, own: 1}',
+    'seed/r.jsonl': '{"value":"v"}\n'.repeat(150_000),
+  })
+  await ok('start --detach')
+  await ok('produce own', { input: 'mine\n' })
+  const env = { NODE_OPTIONS: '--max-old-space-size=64 --max-semi-space-size=1' }
+  expect((await run('reset --yes', { env })).error).toContain('A larger heap')
+  expect(await values('own')).toEqual(['mine'])
 })
