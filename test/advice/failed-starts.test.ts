@@ -28,6 +28,9 @@ const NOT_FOLLOWED = {
     'other-directories.ts: no usable directory',
     'fatal-failure.ts: failed while starting',
   ],
+  'Its message and remedies are those of the row "in use"': [
+    'data-directory.ts: in use, before a start in the background',
+  ],
   'The remedy needs Apache Kafka': ['load.ts: unsupported metadata'],
   'The remedy starts several processes': ['format.ts: directory of a cluster'],
   'test/broker/cluster/cluster-id.test.ts follows the remedy': [
