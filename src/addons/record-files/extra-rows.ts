@@ -78,19 +78,35 @@ export function isNote(row: RowRanges, width: number, isApart: boolean): boolean
 export function skipNotice(kind: ExtraKind, row: Row): string {
   return kind === 'comment'
     ? 'Skipping this comment line, and any later ones.'
-    : `Skipping ${firstTextOf(row)} as ${DESCRIPTIONS[kind]}.`
+    : `Skipping ${labelOf(kind, row)} as ${DESCRIPTIONS[kind]}.`
 }
 
-/** Offers the likelier option first. A row with too many cells cannot be loaded. */
+/** Returns the same text for rows of totals that have the same label and the same empty cells. */
+export function totalsPatternOf({ cells }: Row): string {
+  return JSON.stringify(cells.map(({ text }) => (isTotalLabel(text) ? text : text.trim() !== '')))
+}
+
+/**
+ * Offers the likelier option first: a label that follows other cells is often a category. A row
+ * with too many cells cannot be loaded.
+ */
 export function extraRowError(kind: ExtraKind, row: Row, width: number): ImportFormatError {
   const canLoad = row.cells.slice(width).every(({ text }) => text.trim() === '')
+  const fixes = [
+    { extraRows: 'skip' } as const,
+    ...(canLoad ? [{ extraRows: 'load' } as const] : []),
+  ]
   return new ImportFormatError(
-    `The row with ${firstTextOf(row)} looks like ${DESCRIPTIONS[kind]}. Choose whether to skip ` +
+    `The row with ${labelOf(kind, row)} looks like ${DESCRIPTIONS[kind]}. Choose whether to skip ` +
       'such rows or to load them as records.',
     row.line,
-    { extraRows: 'skip' },
-    canLoad ? { extraRows: 'load' } : undefined,
+    ...(labelOf(kind, row) !== firstTextOf(row) ? fixes.toReversed() : fixes),
   ).with({ code: kind })
+}
+
+function labelOf(kind: ExtraKind, row: Row): string {
+  const label = kind === 'totals' ? row.cells.find(({ text }) => isTotalLabel(text)) : undefined
+  return label === undefined ? firstTextOf(row) : excerpt(label.text)
 }
 
 function firstTextOf({ cells }: Row): string {

@@ -14,6 +14,8 @@ export interface TableSample {
   /** The header row, or the first row of a table without one. */
   readonly first: Row
   readonly rest: readonly Row[]
+  /** The difference in line numbers between adjacent rows. CR CR LF counts as two line ends. */
+  readonly lineStep: number
 }
 
 export const SEPARATED_BY_SPACES = 'The columns seem to be separated by spaces.'
@@ -169,8 +171,9 @@ function withoutInnerComments({ first, rest }: TableSample): Row[] {
 }
 
 /** Finds a title of several cells above the header, and a row of units below it. */
-function checkLaterHeader({ first, rest }: TableSample): void {
-  const later = laterHeadersIn(first, rest)
+function checkLaterHeader(sample: TableSample): void {
+  const { first, rest } = sample
+  const later = laterHeadersIn(sample)
   const last = later.at(-1)
   if (last === undefined) return
   const at = rest.indexOf(last)
@@ -220,7 +223,7 @@ function checkLaterHeader({ first, rest }: TableSample): void {
   )
 }
 
-function laterHeadersIn(first: Row, rest: readonly Row[]): Row[] {
+function laterHeadersIn({ first, rest, lineStep }: TableSample): Row[] {
   const body = rest.slice(Math.max(1, rest.length >> 1))
   const columns = dataColumnsOf(body)
   const width = median(body.map(({ cells }) => cells.length))
@@ -235,26 +238,15 @@ function laterHeadersIn(first: Row, rest: readonly Row[]): Row[] {
     (row) => !hasData(row) && columns.some((i) => isWord(row.cells[i])) && !isRepeated(row),
   )
   if (worded.length > 0) return worded
-  // An empty line below a narrower row suggests a title, unless all rows have one.
+  // An empty line below a narrower row suggests a title.
   const [next] = rest
-  const isApart = next !== undefined && next.line > first.line + 1 && !isDoubleSpaced(rest)
+  const isApart = next !== undefined && next.line > first.line + lineStep
   if (isApart && filledWidth(next.cells) > filledWidth(first.cells)) return [next]
-  // A header has a title for each column, except perhaps the first. A row without the last can
-  // also be a title. It counts as a header only if it is spaced like the rows below it.
+  // A header has a title for each column, except perhaps the first.
   const typical = median(body.map(filledCount))
-  const lacksLast =
-    isDoubleSpaced([first, ...rest]) &&
-    filledCount(first) > 1 &&
-    first.cells.length === typical &&
-    titlesOf(first).at(-1) === ''
-  const count = filledCount(first) + Number(lacksLast || first.cells[0]!.text.trim() === '')
+  const count = filledCount(first) + Number(first.cells[0]!.text.trim() === '')
   const fuller = count < typical ? rest.find((row) => filledCount(row) >= typical) : undefined
   return fuller !== undefined && (!hasData(fuller) || count <= typical / 2) ? [fuller] : []
-}
-
-/** Whether an empty line follows each row, as when a program writes CR CR LF. */
-export function isDoubleSpaced(rows: readonly Row[]): boolean {
-  return rows.length > 1 && rows.slice(1).every(({ line }, i) => line > rows[i]!.line + 1)
 }
 
 /** Whether the row's only data are evenly spaced years, above values that are not years. */

@@ -14,7 +14,6 @@ import {
   checkUnique,
   filledWidth,
   hasData,
-  isDoubleSpaced,
   isProse,
   median,
   numberedTitles,
@@ -22,7 +21,7 @@ import {
   type TableSample,
   titlesOf,
 } from './header-doubts.ts'
-import { isEmptyCell, type Row } from './row-ranges.ts'
+import type { Row } from './row-ranges.ts'
 import type { TableLayout } from './table.ts'
 import { orderOf } from './time-column.ts'
 
@@ -44,7 +43,7 @@ interface TableStart {
   readonly quoting?: RecordForm['quoting']
 }
 
-interface SampledRows {
+interface SampledRows extends Pick<TableSample, 'lineStep'> {
   readonly rows: readonly Row[]
   /** Whether misplaced quotes ended the sample. */
   readonly isBroken: boolean
@@ -190,7 +189,7 @@ function withCommentHeader(
   const { first, rest } = below
   const comment = commentWithColumns(start, line, below)
   if (comment === undefined) return undefined
-  if (first.line > line + 1 || filledWidth(first.cells) < 2) {
+  if (first.line > line + below.lineStep || filledWidth(first.cells) < 2) {
     if (!hasData(first) || isProse(comment)) return undefined
     const message = 'This comment may be the header row, or the table may have none.'
     throw new ImportFormatError(
@@ -272,36 +271,36 @@ function rowsOf(
   limit = SAMPLE_ROWS,
 ): SampledRows {
   const rows: Row[] = []
+  const lineStep = /^[^\r\n]*\r\r\n/.test(beginning) ? 2 : 1
   const reader = new CsvRows({ separator, quoting }, line)
   try {
     for (const row of reader.rowsIn(fromLine(beginning, line), isWhole)) {
-      const isBlank = row.cells.every(isEmptyCell) || (rows.length > 0 && isRule(row))
+      const isBlank = filledWidth(row.cells) === 0 || (rows.length > 0 && isRule(row))
       if (!isBlank && rows.push(row) === limit) break
     }
   } catch (error) {
     // Quotes are misplaced if this is the wrong separator. If not, reading the row reports it.
     if (!(error instanceof ImportFormatError)) throw error
-    return { rows, isBroken: true }
+    return { rows, lineStep, isBroken: true }
   }
-  return { rows, isBroken: false }
+  return { rows, lineStep, isBroken: false }
 }
 
 /** Returns the rows before the first with misplaced quotes, which suggest a wrong separator. */
 function wellQuotedRows(sample: SampledRows): SampledRows {
   const { rows } = sample
   const end = rows.findIndex((row) => row.hasLiteralQuotes)
-  return end === -1 ? sample : { rows: rows.slice(0, end), isBroken: true }
+  return end === -1 ? sample : { ...sample, rows: rows.slice(0, end), isBroken: true }
 }
 
 function candidateOf(
   separator: string,
-  { rows, isBroken }: SampledRows,
+  { rows, lineStep, isBroken }: SampledRows,
   { headerLine, columns }: RecordForm,
 ): SeparatorCandidate | undefined {
   const widths = rows.map(({ cells }) => filledWidth(cells))
   // The first half can be mostly titles, and the second half mostly notes.
   const width = Math.max(median(widths), median(widths.slice(rows.length >> 1)))
-  const hasGaps = isDoubleSpaced(rows)
   // A row that has all cells can be a header with untitled columns, unless a header follows it.
   const isAboveHeader = (i: number): boolean => {
     const next = rows.findIndex((_, at) => at > i && widths[at]! >= width)
@@ -312,8 +311,8 @@ function candidateOf(
     filledWidth(cells) === 1 ||
     (cells.length !== rows.at(-1)!.cells.length && cells[0]!.text.startsWith('#')) ||
     (filledWidth(cells) < width &&
-      (rows[i + 1]?.line ?? 0) > line + 1 &&
-      (cells.length < width || (!hasGaps && isAboveHeader(i))))
+      (rows[i + 1]?.line ?? 0) > line + lineStep &&
+      (cells.length < width || isAboveHeader(i)))
   // Without a header, a row that has a cell for each column is a record.
   const hasNoHeader = headerLine === 0 || columns !== undefined
   const isSkipped = (row: Row, i: number): boolean =>
@@ -329,6 +328,7 @@ function candidateOf(
     skipped: rows.slice(0, at),
     rest: rows.slice(at + 1),
     agreement: matching.length / (rows.length - at),
+    lineStep,
     isBroken,
   }
 }

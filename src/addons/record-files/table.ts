@@ -10,6 +10,7 @@ import {
   isNote,
   isTotals,
   skipNotice,
+  totalsPatternOf,
 } from './extra-rows.ts'
 import { errorAtLine, ImportFormatError } from './fields.ts'
 import type { FileRecord } from './file-record.ts'
@@ -43,6 +44,7 @@ type Result = FileRecord | ImportFormatError
 
 /** If this many totals or notes follow a row of the same kind, it counts as part of the end. */
 const MAX_HELD_ROWS = 1000
+const MAX_CATEGORIES = 1000
 
 export class TableReader {
   readonly #layout: TableLayout
@@ -55,6 +57,8 @@ export class TableReader {
   readonly #mayLackQuoting: boolean
   /** Totals and notes wait here until a later record shows that they are records too. */
   readonly #held: { readonly kind: ExtraKind; readonly row: Row }[] = []
+  /** The patterns of the held rows of totals that have turned out to be records. */
+  readonly #categories = new Set<string>()
   #isFirstChunk = true
   #hasRecord = false
   #isBelowHeader = false
@@ -88,13 +92,20 @@ export class TableReader {
     while (rows.next()) {
       const result = this.#resultOf(row)
       if (result === undefined) continue
-      if (this.#held.length > 0 && !this.#isAfterExtraRow)
-        for (const held of this.#held.splice(0)) yield this.#fittedRecordOf(held.row)
+      if (this.#held.length > 0 && !this.#isAfterExtraRow) yield* this.#releaseHeld()
       yield result
     }
     for (const held of isLast ? this.#held : []) {
       const result = this.#extraResultOf(held.kind, held.row)
       if (result !== undefined) yield result
+    }
+  }
+
+  *#releaseHeld(): Generator<Result> {
+    for (const { kind, row } of this.#held.splice(0)) {
+      if (kind === 'totals' && this.#categories.size < MAX_CATEGORIES)
+        this.#categories.add(totalsPatternOf(row))
+      yield this.#fittedRecordOf(row)
     }
   }
 
@@ -144,6 +155,8 @@ export class TableReader {
 
   #extraResultOf(kind: ExtraKind, row: Row): Result | undefined {
     const { extraRows } = this.#options.form
+    const isCategory = kind === 'totals' && this.#categories.has(totalsPatternOf(row))
+    if (extraRows === undefined && isCategory) return this.#fittedRecordOf(row)
     if (extraRows === undefined) return extraRowError(kind, row, this.#layout.names.length)
     if (extraRows === 'load') return this.#fittedRecordOf({ ...row, cells: this.#width.pad(row) })
     this.#warnOnce(skipNotice(kind, row), row.line)

@@ -134,6 +134,11 @@ test.each<[string, RecordForm?]>([
 
 test.each<[string, RecordForm, string[]]>([
   [
+    'w,k,n\n1,a,4\n1,Total,4',
+    {},
+    ['{"w":"1","k":"a","n":"4"} {"w":"1","k":"Total","n":"4"}', '{"w":"1","k":"a","n":"4"}'],
+  ],
+  [
     'land,2020\nDE,5',
     {},
     [
@@ -196,7 +201,7 @@ test.each([
   ['product,qty\nFloss,1\nMouthwash,1\nToothpaste Total Care,2\n', 3],
   ['test,value,flag\nHDL,52,normal\nLDL,131,high\nTotal cholesterol,212,\n', 3],
   ['id,refund\n1,partial\n2,total', 2],
-  ['name,city,\r\r\nAnn,Oslo,vip\r\r\nBob,Rome,new\r\r\nCy,Bern,old\r\r\n', 3],
+  ['week,age,n\n1,old,4\n1,Total,4\n2,old,6\n2,Total,6\n', 4],
   ['kind\tWhy, or why not?\tn\n"Academic, private"\tNo time\t51\nMedia\tToo costly\t52\n', 2],
   ['country,2022,2023\nNorway,5.4,5.5\nItaly,59.0,58.9\n', 2],
   ['name,city,age\nAnn,Oslo,unknown\nBob,Rome,31\nCy,Bern,45\nDee,Graz,28\n', 4],
@@ -223,7 +228,23 @@ test.each([
   expect((await read(content)).records).toHaveLength(count)
 })
 
+test.each([
+  'Staff list,Berlin,\n\nname,team,city\nAnn,Sales,Rome\nBob,Legal,Oslo\n',
+  'Staff list,Berlin,\n\nname,team,n\nAnn,Sales,1\nBob,Legal,2\n',
+  'name,city,\nAnn,Oslo,vip\nBob,Rome,new\nCy,Bern,old\n',
+  'name,city,\nAnn,Oslo,1\nBob,Rome,2\nCy,Bern,3\n',
+  'Sales report\n\nid,name,n\n1,Ann,10\n2,Bob,20\n',
+  '# x,y\n1,2\n3,4\n',
+])('reads %j alike with CR CR LF, and with "" as its empty line', async (content) => {
+  const withoutLines = async (form: string) => (await valuesOf(form)).replaceAll(/\d+/g, 'N')
+  const expected = await withoutLines(content)
+  expect(await withoutLines(content.replaceAll('\n', '\r\r\n'))).toBe(expected)
+  expect(await withoutLines(content.replace('\n\n', '\n""\n'))).toBe(expected)
+})
+
 test.each<[string, RecordForm, string]>([
+  ['week,age,n\n1,old,4\n1,Total,4\n', {}, 'The row with "Total" looks like'],
+  ['week,age,n\n1,old,4\n1,Total,4\n2,old,6\n,Total,10\n', {}, 'looks like a row of totals'],
   ['Ann,2001,2002\nBob,1990,1995', {}, 'may be data'],
   ['id,name,n\n1,x,1\n2,y', {}, 'may be truncated. If it is complete, add a line break'],
   ['id,name,n\n1,x,1\n2,5\n', {}, 'the row has 2 cells'],
