@@ -1,9 +1,9 @@
 // Serializes the text from the produce form with a codec or a registry schema, and lists the
 // schemas that the form offers.
 import type { OutgoingRecord } from '../../client/index.ts'
-import { InvalidRecord, messagesOfFile, type RegisteredSchema } from '../registry/serde/index.ts'
+import { messagesOfFile, type RegisteredSchema } from '../registry/serde/index.ts'
 import { messagesOf } from '../registry/serde/record-codec.ts'
-import { PARTS, subjectOf } from '../registry/serde/schema-choice.ts'
+import { encodeContent, PARTS, subjectOf } from '../registry/serde/schema-choice.ts'
 import { SCHEMA_HEADERS } from '../registry/serde/wire.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { Encoder, Encoders, SchemaInfo, SchemaFile, SchemaName } from './contract.ts'
@@ -30,13 +30,10 @@ export async function encodeRecords(
       // Remove any schema ID header, because it describes the old bytes and could contradict the
       // new ones.
       const headers = (record.headers ?? []).filter(({ key }) => key !== SCHEMA_HEADERS[part])
-      try {
-        return { ...record, headers, [part]: writer.encode(Buffer.from(text).toString()) }
-      } catch (error) {
-        if (!(error instanceof InvalidRecord)) throw error
-        const which = records.length === 1 || part === 'key' ? '' : ` of record ${index + 1}`
-        throw new ConsoleError(`Could not serialize the ${part}${which}. ${error.message}`, 400)
-      }
+      const result = encodeContent({ json: Buffer.from(text).toString() }, writer, false)
+      if (typeof result !== 'string') return { ...record, headers, [part]: result }
+      const which = records.length === 1 || part === 'key' ? '' : ` of record ${index + 1}`
+      throw new ConsoleError(`Could not serialize the ${part}${which}. ${result}`, 400)
     })
   }
   return all

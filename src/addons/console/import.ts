@@ -137,10 +137,9 @@ function importEncoder(
   return new TopicEncoder({
     topic,
     registry: records ? { open: () => Promise.resolve(records) } : { advice: NO_REGISTRY },
+    linesFormat: 'the format "lines"',
     onTopicSchema: (part) =>
-      notices.push(
-        `JSON ${part}s are encoded with the latest schema of ${subjectOf(topic, part)}.`,
-      ),
+      notices.push(`The ${part}s are encoded with the latest schema of ${subjectOf(topic, part)}.`),
   })
 }
 

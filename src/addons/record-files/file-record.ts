@@ -21,6 +21,8 @@ export interface FileRecord extends RecordTime {
   readonly headers: readonly RecordHeader[]
   readonly partition: number | null
   readonly source?: DumpSource | undefined
+  /** Whether a JSON record has the timestamp -1, which Kafka uses for none. */
+  readonly isUntimed?: boolean
   /** The value as an Avro container file stores it. */
   readonly avro?: { readonly schema: string; readonly bytes: Uint8Array }
 }
@@ -37,6 +39,7 @@ export function recordOfJson(
   try {
     const { key, value, headers, partition = null, timestamp, source } = parseRecordJson(text)
     return orError(line, () => {
+      const time = recordTimeIn(timestamp)
       return {
         line,
         isText: false,
@@ -45,7 +48,9 @@ export function recordOfJson(
         headers,
         partition,
         source,
-        ...recordTimeIn(timestamp),
+        timestamp: time.timestamp,
+        isRelative: time.isRelative,
+        isUntimed: timestamp === -1,
       }
     })
   } catch (error) {

@@ -1,7 +1,5 @@
 // Lets a JSON record write its partition and headers in the forms that a CSV cell accepts, such as
 // "2" and [{"key": "name", "value": "text"}].
-//
-// `samsa produce --json` does not accept these forms.
 import { isObject } from '../../../base/built-in-types.ts'
 import { membersOf, parseExact } from '../../../base/exact-json.ts'
 import { isTooDeep } from '../../../base/json-nesting.ts'

@@ -1,9 +1,7 @@
 // Turns the record files of a topic into encoded records, and checks that the topic accepts them.
 import { createHash } from 'node:crypto'
-import { isObject } from '../../../base/built-in-types.ts'
 import { type Clock, yieldToEventLoop } from '../../../base/clock.ts'
 import { randomOf } from '../../../base/random.ts'
-import { buildBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/index.ts'
 import { sourceKeyIdOf } from '../record-files/copies.ts'
 import type { Warn } from '../record-files/entry.ts'
 import {
@@ -12,10 +10,16 @@ import {
   timestampWarning,
 } from '../record-files/fields.ts'
 import { innerArrayAdvice } from '../record-files/inner-array.ts'
-import { chooseSchema, encodeJson, type Part } from '../registry/serde/schema-choice.ts'
+import { batchSizeOf, type TopicLimits, violationOf } from './topic-limits.ts'
+import {
+  chooseSchema,
+  encodeContent,
+  type Part,
+  unencodedAdvice,
+} from '../registry/serde/schema-choice.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import type { CopiedSchemas } from './copied-schemas.ts'
-import { type Field, suggestion } from './field.ts'
+import type { Field } from './field.ts'
 import type { Formats } from './compatibility.ts'
 import { type FileRecord, recordOfJson } from '../record-files/file-record.ts'
 import type { SeedFolder } from './folder.ts'
@@ -35,17 +39,10 @@ import {
   type TopicData,
 } from './seed.ts'
 
-export interface TopicRules {
+export interface TopicRules extends TopicLimits {
   readonly name: string
-  readonly partitions: number
   readonly sourcePartitions: number | undefined
   readonly copiedSchemas: CopiedSchemas
-  readonly isCompacted: boolean
-  readonly maxBatchBytes: number
-  /** The topic's `message.timestamp.after.max.ms`. */
-  readonly maxFutureMs: number
-  /** The `message.timestamp.before.max.ms` that applies while the records are written. */
-  readonly maxPastMs: number
   readonly keySchema: Encoder | undefined
   readonly valueSchema: Encoder | undefined
   /** The subject for the schemas of Avro files, unless the seed declares how to encode values. */
@@ -73,11 +70,6 @@ interface GeneratedRun {
 }
 
 const SCHEMA_FIELDS = { key: 'keySchema', value: 'valueSchema' } as const
-/**
- * The fields allowed in `keySchema` and `valueSchema`. They include `id`, `type` and `name`,
- * because `samsa consume --json` prints those.
- */
-const SELECTOR_FIELDS = ['subject', 'version', 'message', 'id', 'type', 'name', 'encoded']
 /** Stands for the schema of a topic that has none. */
 const NO_SCHEMA = { subject: '' }
 const NO_HEADERS: SeedRecord['headers'] = []
@@ -278,8 +270,7 @@ export class RecordLoader {
     if (content.schema === undefined && ofTopic === undefined) return undefined
     const inherited = ofTopic?.selector ?? NO_SCHEMA
     const reject = (why: string): never => fail(entry, SCHEMA_FIELDS[part], why)
-    checkSelector(content, reject)
-    const selector = chooseSchema(content, { selector: inherited, covers: 'all' })
+    const selector = chooseSchema(content, inherited)
     if (selector === undefined) return undefined
     if (selector === inherited) return ofTopic
     if (selector.subject !== NO_SCHEMA.subject) return this.#catalog.encoder(selector, reject)
@@ -287,30 +278,6 @@ export class RecordLoader {
       `Cannot tell which schema to use. Add a "subject" field to ${SCHEMA_FIELDS[part]} in this ` +
         `record, or set ${SCHEMA_FIELDS[part]} for the topic in seed.yaml.`,
     )
-  }
-}
-
-function checkSelector(content: FileRecord[Part], reject: (why: string) => never): void {
-  const given = content.schema
-  if (given === undefined || given === null) return
-  if (!isObject(given)) {
-    reject(
-      'Expected an object that names the subject of a schema, such as ' +
-        '{"subject": "orders-value"}, or null for no schema.',
-    )
-  }
-  if (content.json === undefined) return
-  const unknown = Object.keys(given).find((key) => !SELECTOR_FIELDS.includes(key))
-  if (unknown !== undefined) {
-    reject(`Unknown field ${unknown}. ${suggestion(unknown, SELECTOR_FIELDS)}`)
-  }
-  const { subject = '', version = 1, message = '' } = given
-  if (typeof subject !== 'string') reject('The "subject" field must be a string.')
-  if (!(Number.isInteger(version) && Number(version) > 0)) {
-    reject('The schema version must be a positive integer.')
-  }
-  if (typeof message !== 'string') {
-    reject('The "message" field (the name of a Protobuf message type) must be a string.')
   }
 }
 
@@ -345,64 +312,57 @@ function fail({ line }: FileRecord, field: string, message: string): never {
 }
 
 function encode(entry: FileRecord, part: Part, encoder: Encoder): Buffer {
-  const json = entry[part].json!
-  const { schema } = entry[part]
-  if (isObject(schema) && schema['encoded'] === true) {
-    const base64 = /^\{"base64":"([\w+/=]*)"\}$/.exec(json)?.[1]
-    if (base64 === undefined) fail(entry, part, 'Expected {"base64": "..."} with "encoded": true.')
-    return Buffer.concat([idPrefix(0), Buffer.from(base64, 'base64')])
-  }
-  const result = encodeJson(json, entry.isText, encoder.encode)
+  const result = encodeContent(entry[part], encoder, entry.isText)
   if (typeof result !== 'string') return result
   const { subject } = encoder.schema
-  return fail(entry, part, `The ${part} does not match the schema of ${subject}. ${result}`)
+  const advice = entry[part].schema === undefined ? ` ${unencodedAdvice(part)}.` : ''
+  return fail(
+    entry,
+    part,
+    `The ${part} does not match the schema of ${subject}. ${result}${advice}`,
+  )
 }
 
 function check(entry: FileRecord, record: SeedRecord, rules: TopicRules, nowMs: number): void {
-  const { maxBatchBytes, maxFutureMs, maxPastMs } = rules
-  const { partitions } = record.origin ?? rules
-  if (record.origin !== undefined && record.partition! >= partitions) {
+  const { maxBatchBytes, maxFutureMs, maxPastMs, partitions } = rules
+  const { origin } = record
+  if (origin !== undefined && record.partition! >= origin.partitions) {
     const problem = `Invalid partition ${record.partition}: expected one of the source's partitions`
-    fail(entry, 'partition', `${problem}, 0 to ${partitions - 1}.`)
+    fail(entry, 'partition', `${problem}, 0 to ${origin.partitions - 1}.`)
   }
-  if (record.partition !== null && record.partition >= partitions) {
+  const timestamp = record.timestamp + (record.isRelative ? nowMs : 0)
+  if (timestamp < 0) fail(entry, 'timestamp', 'The timestamp is before 1970.')
+  // A copy gets its partition later.
+  const placed = origin === undefined ? record : { ...record, partition: null }
+  const violation = violationOf(placed, rules, nowMs - timestamp)
+  if (violation === 'partition') {
     fail(
       entry,
       'partition',
       `Invalid partition ${record.partition}: the topic has ${partitions} ` +
         `${partitions === 1 ? 'partition' : 'partitions'}. Set partitions: ` +
-        `${record.partition + 1} or more in seed.yaml, or ignore a file's partitions with ` +
+        `${record.partition! + 1} or more in seed.yaml, or ignore a file's partitions with ` +
         'records: { file: FILE, partition: auto }.',
     )
   }
-  if (rules.isCompacted && record.key === null) {
+  if (violation === 'key')
     fail(entry, 'key', 'The record has no key, but the topic is compacted and requires one.')
-  }
-  const timestamp = record.timestamp + (record.isRelative ? nowMs : 0)
-  if (timestamp < 0) fail(entry, 'timestamp', 'The timestamp is before 1970.')
-  if (nowMs - timestamp > maxPastMs) {
+  if (violation === 'past' || violation === 'future') {
+    const isPast = violation === 'past'
     fail(
       entry,
       'timestamp',
-      `The timestamp is more than ${maxPastMs} ms in the past. Correct it, or raise ` +
-        "message.timestamp.before.max.ms in the topic's config.",
+      `The timestamp is more than ${isPast ? maxPastMs : maxFutureMs} ms in the ${violation}. ` +
+        `Correct it, or raise message.timestamp.${isPast ? 'before' : 'after'}.max.ms in the ` +
+        "topic's config.",
     )
   }
-  if (timestamp - nowMs > maxFutureMs) {
+  if (violation === 'size') {
     fail(
       entry,
-      'timestamp',
-      `The timestamp is more than ${maxFutureMs} ms in the future. Correct it, or raise ` +
-        "message.timestamp.after.max.ms in the topic's config.",
+      'value',
+      `The record is ${batchSizeOf(record)} bytes, which exceeds the limit of ${maxBatchBytes} ` +
+        `bytes. Raise max.message.bytes in the topic's config${innerArrayAdvice(entry.value.bytes)}.`,
     )
   }
-  if (maxSizeOf(record) + RECORD_BATCH_OVERHEAD <= maxBatchBytes) return
-  const size = buildBatch([record]).length
-  if (size <= maxBatchBytes) return
-  fail(
-    entry,
-    'value',
-    `The record is ${size} bytes, which exceeds the limit of ${maxBatchBytes} bytes. Raise ` +
-      `max.message.bytes in the topic's config${innerArrayAdvice(entry.value.bytes)}.`,
-  )
 }

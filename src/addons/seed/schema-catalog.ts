@@ -3,7 +3,7 @@ import { usageFailure } from '../../../base/start-failure.ts'
 import { LEVELS } from '../registry/config.ts'
 import type { ResolvedReference, SchemaType } from '../registry/formats/format.ts'
 import { isLikeVersion7 } from '../registry/release.ts'
-import type { SchemaSelector } from '../registry/serde/schema-choice.ts'
+import type { ContentWriter, SchemaSelector } from '../registry/serde/schema-choice.ts'
 import { ImportFormatError } from '../record-files/fields.ts'
 import type { ColumnType } from '../record-files/table-cells.ts'
 import { avroSchemaOf, isAvroFile } from '../record-files/avro-file.ts'
@@ -14,12 +14,10 @@ import { type SeedFile, type SeedFolder, textOfFile } from './folder.ts'
 import type { SeedSchema } from './seed.ts'
 import { wrappedSchema } from './wrapped-schema.ts'
 
-export interface Encoder {
+export interface Encoder extends ContentWriter {
   /** Versions count from 1 in the order of seed.yaml. */
   readonly selector: SchemaSelector
   readonly schema: SeedSchema
-  /** Returns the bytes, with schema ID 0 in their prefix, or the reason why the JSON is invalid. */
-  readonly encode: (json: string) => Buffer | string
   /** Returns the types of the schema's top-level fields. */
   readonly columnTypes: () => ReadonlyMap<string, ColumnType>
 }
@@ -102,20 +100,14 @@ export class SchemaCatalog {
     const known = this.#encoders.get(key)
     if (known !== undefined) return known
     const schema = this.#find(selector, fail)
-    const { framedEncoder, readJson, InvalidRecord } = this.#formats!
+    const { framedEncoder, readJson } = this.#formats!
+    const registered = { id: 0, schema: schema.parsed }
     const encodeJson = this.#parseOrFail(fail, () =>
-      framedEncoder({ id: 0, schema: schema.parsed }, selector.message, {}),
+      framedEncoder(registered, selector.message, {}),
     )
-    const encode = (json: string): Buffer | string => {
-      try {
-        return encodeJson(readJson(json))
-      } catch (error) {
-        if (error instanceof InvalidRecord) return error.message
-        throw error
-      }
-    }
+    const encode = (json: string): Buffer => encodeJson(readJson(json))
     const columnTypes = () => columnTypesOf(this.#formats!, schema.parsed, selector.message)
-    this.#encoders.set(key, { selector, schema, encode, columnTypes })
+    this.#encoders.set(key, { selector, schema, registered, encode, columnTypes })
     return this.#encoders.get(key)!
   }
 

@@ -55,7 +55,7 @@ const NO_REGISTRY =
 
 /**
  * An option that names a schema applies to every record. With --schema-registry alone, TOPIC-value
- * must exist and encodes all values. Rejects with StartFailure.
+ * must exist. Rejects with StartFailure.
  */
 export async function openEncoders(context: CommandContext, settings: Settings): Promise<Encoders> {
   const { topic, impliedRegistry } = settings
@@ -79,7 +79,7 @@ export async function openEncoders(context: CommandContext, settings: Settings):
   const encoder = new TopicEncoder({
     topic,
     registry: { open: () => Promise.resolve(new formats.SchemaRecords(registry)) },
-    covers: { value: impliedRegistry === undefined ? 'all' : 'structures' },
+    linesFormat: impliedRegistry === undefined ? undefined : '--format lines',
     fixed,
     onTopicSchema: (part, { registered }) => checkRules(source, subjectOf(topic, part), registered),
   })

@@ -4,6 +4,7 @@ import { printableLines } from '../../../base/printable.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { asBuffer } from '../../../protocol/records/binary.ts'
 import { CopyError, type TopicCopy } from '../../addons/record-files/topic-copy.ts'
+import type { TopicLimits } from '../../addons/seed/topic-limits.ts'
 import { idPrefix } from '../../addons/registry/serde/wire.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -11,7 +12,7 @@ import type { Encoders } from './encoders.ts'
 import type { ReadOutcome } from './file-input.ts'
 import type { InputRecord } from './sender.ts'
 import type { Finish, Spool } from './spool.ts'
-import { type TopicLimits, violationOf } from './topic-limits.ts'
+import { refusalOf } from './topic-limits.ts'
 
 const PROGRESS_INTERVAL_MS = 2000
 
@@ -79,7 +80,7 @@ function checkBatch(batch: Iterable<InputRecord>, options: CheckOptions, nowMs: 
       continue
     }
     const record = applyOptions(read)
-    const violation = isStrict ? violationOf(record, limits, nowMs) : undefined
+    const violation = isStrict ? refusalOf(record, limits, nowMs) : undefined
     if (violation !== undefined) throw refusal(line, new Error(violation), options)
     let marks = 'isUnplaced' in read && !options.hasFixedPartition ? MARKS.unplaced : 0
     if (newKeys?.hasJustEncoded(record.key)) marks |= MARKS.key

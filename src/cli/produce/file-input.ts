@@ -1,10 +1,9 @@
 // `samsa produce --format` reads standard input with the reader of record files.
 import type { Alarm } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
-import { negativeTimeMessage, ImportFormatError } from '../../addons/record-files/fields.ts'
+import { ImportFormatError } from '../../addons/record-files/fields.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
 import { MAX_UNCHECKED_VALUES } from '../../addons/record-files/values.ts'
-import type { FileRecord } from '../../addons/record-files/file-record.ts'
 import { fileReader, type InputState } from '../../addons/record-files/record-file.ts'
 import type { TopicCopy } from '../../addons/record-files/topic-copy.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
@@ -72,7 +71,11 @@ export async function* fileRecords(
         if (entry instanceof ImportFormatError) outcome.hasAdvice ||= entry.fix !== undefined
         stop.release()
         bytesSinceRecord = chunk.length
-        yield { line: entry.line!, record: convert(entry, nowMs, { encoders, copy }) }
+        const record =
+          entry instanceof ImportFormatError
+            ? new Error(importErrorText(entry))
+            : encodedRecord(entry, nowMs, { encoders, copy })
+        yield { line: entry.line!, record }
       }
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
@@ -102,17 +105,6 @@ export async function* fileRecords(
   }
   const state = stop.signal === undefined ? 'flowing' : 'interrupted'
   yield* resolvedBatches(recordsIn(new Uint8Array(), true, state))
-}
-
-function convert(
-  entry: FileRecord | ImportFormatError,
-  nowMs: number,
-  { encoders, copy }: Pick<FileInputOptions, 'encoders' | 'copy'>,
-): ReadRecord['record'] {
-  if (entry instanceof ImportFormatError) return new Error(importErrorText(entry))
-  const timestamp = entry.timestamp + (entry.isRelative ? nowMs : 0)
-  if (timestamp < 0) return new Error(`${negativeTimeMessage('The relative time')}.`)
-  return encodedRecord(entry, { timestamp, encoders, copy, isText: entry.isText })
 }
 
 function waitingNotice({ format }: RecordForm): string {

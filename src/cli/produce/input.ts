@@ -2,6 +2,7 @@
 // any other input is sent as it arrives.
 import { StartFailure } from '../../../base/start-failure.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
+import type { TopicLimits } from '../../addons/seed/topic-limits.ts'
 import type { Client, Partitioner } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { notice } from '../shared/notice.ts'
@@ -13,7 +14,6 @@ import { lineRecords } from './line-input.ts'
 import type { Batches } from './old-timestamps.ts'
 import { withPlacedCopies } from './placed-copies.ts'
 import type { Spool } from './spool.ts'
-import type { TopicLimits } from './topic-limits.ts'
 
 export interface Input extends Pick<CheckOptions, 'encoders' | 'applyOptions' | 'outcome'> {
   readonly client: Client
@@ -91,7 +91,7 @@ function recordsOf(
   { form, options, encoders, outcome, lookUpLimits }: Input,
   { copy, stop }: Pick<FileInputOptions, 'copy' | 'stop'>,
 ) {
-  const lookUpSizeLimit = async () => (await lookUpLimits()).maxBytes
+  const lookUpSizeLimit = async () => (await lookUpLimits()).maxBatchBytes
   const reading = { encoders, outcome, lookUpSizeLimit, copy, stop }
   return form ? fileRecords(context, form, reading) : lineRecords(context, options, reading)
 }

@@ -2,15 +2,14 @@
 import { isUtf8 } from 'node:buffer'
 import type { Clock } from '../../../base/clock.ts'
 import { membersOf } from '../../../base/exact-json.ts'
-import { negativeTimeMessage } from '../../addons/record-files/fields.ts'
+import { ImportFormatError, negativeTimeMessage } from '../../addons/record-files/fields.ts'
+import { type FileRecord, recordOfJson } from '../../addons/record-files/file-record.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
 import { EncodingError } from '../../addons/registry/serde/topic-encoder.ts'
 import type { CopiedRecord } from '../../addons/record-files/copies.ts'
 import { CopyError, type TopicCopy } from '../../addons/record-files/topic-copy.ts'
 import { likelyForm } from '../../addons/record-files/own-format.ts'
 import type { ProducerRecord } from '../../client/index.ts'
-import { isRecordJsonError, parseRecordJson } from '../../client/records/record-json.ts'
-import { parseSignedTime, TIME_FORMS } from '../shared/option-values.ts'
 import type { RecordProblem } from '../../client/records/record-problem.ts'
 import type { ReadRecord } from './deferred-records.ts'
 import type { Encoders } from './encoders.ts'
@@ -22,7 +21,7 @@ import { optionsAdvice } from './form-options.ts'
  */
 export function jsonRecord(
   line: Uint8Array,
-  { encoders, copy }: Pick<Encoding, 'encoders' | 'copy'>,
+  reading: Pick<Encoding, 'encoders' | 'copy'>,
   clock: Clock,
 ): ReadRecord['record'] {
   if (!isUtf8(line)) {
@@ -30,28 +29,21 @@ export function jsonRecord(
   }
   const text = Buffer.from(line.buffer, line.byteOffset, line.length).toString()
   if (text.trim() === '') return undefined
-  let record
-  try {
-    record = parseRecordJson(text)
-  } catch (error) {
-    if (!isRecordJsonError(error)) throw error
-    const startsLongerJson = /^\s*(\{\s*$|\[\s*$|\[\s*\{.*,\s*$)/.test(text)
-    const fix = startsLongerJson
-      ? ({ format: 'records' } as const)
-      : (exportedArrayForm(text, error.problem) ?? likelyForm(text, error.problem))
-    // Text that is not JSON is more likely a broken record than another format.
-    if (fix === undefined || fix.format === 'lines') return error
-    return new Error(`${error.message}${optionsAdvice(fix)} (without --json)`)
-  }
-  const { timestamp: given = clock.now() } = record
-  const timestamp = typeof given === 'string' ? parseSignedTime(given, clock.now()) : given
-  if (timestamp === undefined) {
-    return new Error(
-      `Invalid value ${JSON.stringify(given)} in "timestamp": expected ${TIME_FORMS}.`,
-    )
-  }
-  if (typeof given === 'string' && timestamp < 0) return new Error(`${negativeTimeMessage(given)}.`)
-  return encodedRecord(record, { timestamp, encoders, copy, isText: false })
+  const record = recordOfJson(text, 0)
+  if (!(record instanceof ImportFormatError))
+    return encodedRecord(record, clock.now(), reading, true)
+  const { problem = 'invalid', withoutLine } = record
+  const startsLongerJson = /^\s*(\{\s*$|\[\s*$|\[\s*\{.*,\s*$)/.test(text)
+  const fix = startsLongerJson
+    ? ({ format: 'records' } as const)
+    : (exportedArrayForm(text, problem) ?? likelyForm(text, problem))
+  // Text that is not JSON is more likely a broken record than another format.
+  if (fix !== undefined && fix.format !== 'lines')
+    return new Error(`${withoutLine}${optionsAdvice(fix)} (without --json)`)
+  // Other tools' dumps come first, because they also list their headers.
+  const loose = recordOfJson(text, 0, true)
+  if (loose instanceof ImportFormatError) return new Error(loose.withoutLine)
+  return encodedRecord(loose, clock.now(), reading, true)
 }
 
 /** Recognizes another tool's export that is one JSON array on a single line. */
@@ -64,12 +56,20 @@ interface Encoding {
   readonly timestamp: number
   readonly encoders: Encoders
   readonly copy: TopicCopy
-  /** Whether a string may hold the JSON that is to be encoded. */
   readonly isText: boolean
 }
 
 /** Encodes the key and the value, each only if it has a schema. */
-export function encodedRecord(record: CopiedRecord, encoding: Encoding): ReadRecord['record'] {
+export function encodedRecord(
+  record: FileRecord,
+  nowMs: number,
+  { encoders, copy }: Pick<Encoding, 'encoders' | 'copy'>,
+  keepsUntimed = false,
+): ReadRecord['record'] {
+  const timestamp = record.timestamp + (record.isRelative ? nowMs : 0)
+  if (timestamp < 0) return new Error(`${negativeTimeMessage('The relative time')}.`)
+  const isUntimed = keepsUntimed && record.isUntimed
+  const encoding = { timestamp: isUntimed ? -1 : timestamp, encoders, copy, isText: record.isText }
   if (record.source !== undefined) return copiedRecord(record, encoding)
   if (encoding.encoders.missingSubject) throw encoding.encoders.missingSubject
   const preparing = encoding.encoders.topic.prepare(record)

@@ -1,4 +1,5 @@
-// Encodes the key and value of a plain line of `samsa produce`, whose text is JSON if it has a schema.
+// Encodes the key and value of a plain line of `samsa produce`. With a schema, text that looks like
+// JSON is read as JSON, and other text is a string.
 import { asBuffer } from '../../../protocol/records/binary.ts'
 import { type Content, type Part, PARTS } from '../../addons/registry/serde/schema-choice.ts'
 import { EncodingError, type TopicEncoder } from '../../addons/registry/serde/topic-encoder.ts'
@@ -9,6 +10,7 @@ type Contents = Readonly<Record<Part, Content>>
 
 /** The first two tokens of a JSON object or array. A later mistake in the JSON is an error. */
 const STRUCTURE_START = /^\s*(?:\{\s*["}]|\[\s*(?:[[\]{"\d-]|(?:true|false|null)\b))/
+const LITERAL = /^\s*(?:-?\d[\d.eE+-]*|true|false)\s*$/
 
 /**
  * Encodes the key and value, each only if it has a schema. The JSON text `null` then becomes a null
@@ -23,7 +25,7 @@ export function encodedLine(
   const key = encoder.mayEncode('key') ? line.key : null
   const value = encoder.mayEncode('value') ? line.value : null
   if (key === null && value === null) return line
-  const contents = { key: keyContentOf(key, encoder), value: contentOf(value) }
+  const contents = { key: contentOf(key), value: contentOf(value) }
   const encode = () => withEncodedParts(line, contents, encoder, separator)
   const preparing = encoder.prepare(contents)
   return preparing === undefined ? encode() : () => preparing.then(encode)
@@ -31,12 +33,6 @@ export function encodedLine(
 
 function contentOf(bytes: Uint8Array | null): Content {
   return { json: bytes === null ? undefined : asBuffer(bytes).toString() }
-}
-
-/** A key such as `[eu]42` or `{user1}:cart` is text, unless the user has named a key schema. */
-function keyContentOf(bytes: Uint8Array | null, encoder: TopicEncoder): Content {
-  const content = contentOf(bytes)
-  return encoder.isFixed('key') || STRUCTURE_START.test(content.json ?? '') ? content : {}
 }
 
 function withEncodedParts(
@@ -54,13 +50,26 @@ function withEncodedParts(
       return new Error('The value is empty. To send a tombstone, write null as the value.')
     }
     try {
-      encoded[part] = json === 'null' ? null : encoder.encodePart(part, contents[part])!
+      encoded[part] = json === 'null' ? null : encodedText(contents[part].json!, part, encoder)
     } catch (error) {
       if (!(error instanceof EncodingError)) throw error
       return lineError(error, contentOf(line.key).json, separator)
     }
   }
   return encoded
+}
+
+/** A key such as `[eu]42` or `{user1}:cart` is a string, and so is `7` if its schema wants one. */
+function encodedText(text: string, part: Part, encoder: TopicEncoder): Buffer {
+  const encode = (json: string): Buffer => encoder.encodePart(part, { json }) ?? Buffer.from(text)
+  if (STRUCTURE_START.test(text) || /^\s*"/.test(text)) return encode(text)
+  if (!LITERAL.test(text)) return encode(JSON.stringify(text))
+  try {
+    return encode(text)
+  } catch (error) {
+    if (!(error instanceof EncodingError)) throw error
+    return encode(JSON.stringify(text))
+  }
 }
 
 function lineError(error: EncodingError, key: string | undefined, separator: string | undefined) {

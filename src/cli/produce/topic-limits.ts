@@ -1,23 +1,12 @@
 // Finds out which records of `samsa produce` the topic would reject.
 import { errors } from '../../../protocol/errors.ts'
-import { type CompressionType, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/index.ts'
+import type { CompressionType } from '../../../protocol/records/index.ts'
 import { innerArrayAdvice } from '../../addons/record-files/inner-array.ts'
+import { type TopicLimits, violationOf } from '../../addons/seed/topic-limits.ts'
 import { brokerConfigOf } from '../../addons/seed/broker-config.ts'
 import { type Client, ClientError, KafkaError, type ProducerRecord } from '../../client/index.ts'
 import { describeTopicConfigs } from '../../client/admin/configs.ts'
 import { PeerError } from '../../net/peer.ts'
-
-/** A limit that is unknown is Infinity. */
-export interface TopicLimits {
-  readonly maxBytes: number
-  readonly partitions: number
-  readonly isCompacted: boolean
-  readonly maxFutureMs: number
-  readonly maxPastMs: number
-}
-
-/** A record's attributes, deltas and lengths take at least this many bytes. */
-const MIN_RECORD_OVERHEAD = 7
 
 export const KEY_ADVICE =
   'A compacted topic needs keys. Set them with --key, --key-field or --key-separator.'
@@ -53,7 +42,7 @@ export async function topicLimitsOf(
   const keepsTimes = setting('message.timestamp.type') !== 'LogAppendTime'
   return {
     // The limit applies after compression.
-    maxBytes: limit('max.message.bytes', compression === 'none'),
+    maxBatchBytes: limit('max.message.bytes', compression === 'none'),
     partitions: limit('partitions', true),
     isCompacted: String(setting('cleanup.policy')).includes('compact'),
     maxFutureMs: limit('message.timestamp.after.max.ms', keepsTimes),
@@ -62,28 +51,23 @@ export async function topicLimitsOf(
 }
 
 /** Returns the reason if the topic would reject the record. */
-export function violationOf(
+export function refusalOf(
   record: ProducerRecord,
   limits: TopicLimits,
   nowMs: number,
 ): string | undefined {
-  const { key, value, timestamp } = record
-  if (limits.isCompacted && key === null) return `The record has no key. ${KEY_ADVICE}`
-  if ((record.partition ?? 0) >= limits.partitions) {
+  const { timestamp } = record
+  const violation = violationOf(record, limits, nowMs - timestamp)
+  if (violation === undefined) return undefined
+  if (violation === 'key') return `The record has no key. ${KEY_ADVICE}`
+  if (violation === 'size') return sizeAdvice(record.value)
+  if (violation === 'partition') {
     return (
       `The topic has no partition ${record.partition}. Add partitions to it, ` +
       'or pass --partition auto to partition by key.'
     )
   }
-  if (timestamp - nowMs > limits.maxFutureMs || nowMs - timestamp > limits.maxPastMs) {
-    const when = timestamp > nowMs ? 'future' : 'past'
-    return `The timestamp ${timestamp} is too far in the ${when}. ${TIMESTAMP_ADVICE}`
-  }
-  let bytes =
-    RECORD_BATCH_OVERHEAD + MIN_RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0)
-  for (const header of record.headers ?? [])
-    bytes += header.key.length + (header.value?.length ?? 0)
-  return bytes > limits.maxBytes ? sizeAdvice(value) : undefined
+  return `The timestamp ${timestamp} is too far in the ${violation}. ${TIMESTAMP_ADVICE}`
 }
 
 async function settingsOf(client: Client, topic: string): Promise<Setting> {

@@ -23,7 +23,7 @@ export function pairOption(
   return { name: text.slice(0, equals), value: text.slice(equals + 1) }
 }
 
-export const TIME_FORMS =
+const TIME_FORMS =
   'a duration such as 30s, 10m, 2h or 7d, a date such as 2026-12-24T18:00Z, or epoch milliseconds'
 
 /** Like `parseTime`, but throws StartFailure if the text is invalid. */
@@ -54,7 +54,7 @@ export function parseTime(text: string, now: number): number | undefined {
 }
 
 /** Like `parseTime`, but a time before 1970 is negative instead of 0. */
-export function parseSignedTime(text: string, now: number): number | undefined {
+function parseSignedTime(text: string, now: number): number | undefined {
   if (EPOCH_MS.test(text)) return Number(text)
   if (DURATION.test(text)) {
     let time = now

@@ -67,11 +67,7 @@ export const WRITING_OPTIONS = {
       'Encode values with this .avsc, .proto or .json schema. With a registry, also register it',
   },
   'key-schema': {
-    ...text(
-      'FILE',
-      'Like --value-schema, for keys (default: encode JSON objects and arrays with the subject ' +
-        'TOPIC-key if it exists, and send other keys as text)',
-    ),
+    ...text('FILE', 'Like --value-schema, for keys (default: the subject TOPIC-key, if it exists)'),
     brief: 'Like --value-schema, for keys',
   },
   'value-subject': text('NAME', 'Use this subject for values (default: TOPIC-value)'),

@@ -15,6 +15,7 @@ import type { RecordHeader } from '../../../protocol/records/decode.ts'
 import type { Writer } from '../../../protocol/wire/writer.ts'
 import { isBytes, isObject } from '../../../base/built-in-types.ts'
 import type { RecordProblem } from './record-problem.ts'
+import { parseRecordSchema, type RecordSchema } from './record-schema.ts'
 
 /** A key or value that was decoded with a schema. */
 export interface DecodedField {
@@ -188,13 +189,12 @@ export interface ParsedField {
    */
   readonly json: string | undefined
   /**
-   * True if the record has this field and a `keySchema` or `valueSchema` object for it. This means
-   * that `samsa consume --json` decoded the field with a schema, so `bytes` are not the original
-   * bytes.
+   * True if the record has this field and names a schema for it, as after `samsa consume --json`
+   * has decoded it. `bytes` are then not the bytes to store.
    */
   readonly isDecoded: boolean
-  /** The record's `keySchema` or `valueSchema`, as it is written. */
-  readonly schema?: unknown
+  /** The record's `keySchema` or `valueSchema`. Null stands for no schema. */
+  readonly schema?: RecordSchema | null | undefined
 }
 
 export interface ParsedRecord {
@@ -330,7 +330,10 @@ function parseField(
   name: 'key' | 'value',
 ): ParsedField {
   const value = record[name] ?? null
-  const schema = record[`${name}Schema`]
+  const field = name === 'key' ? 'keySchema' : 'valueSchema'
+  const schema = parseRecordSchema(record[field], (why) => {
+    throw new RecordJsonError('invalid', `${field}: ${why}`, field)
+  })
   const isDecoded = name in record && isObject(schema)
   if (!isDecoded && (value === null || isBase64(value))) {
     return { bytes: parseBytes(value, name), json: undefined, isDecoded, schema }

@@ -6,7 +6,7 @@ import { PARTITIONERS } from '../../client/partitioner.ts'
 import { closestMatch } from '../../../base/nearest.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { TopicDeclaration } from './start-options.ts'
-import { type Content, headerPairs, type RecordToSend } from '../records/record.ts'
+import { type Content, headerPairs, schemaOf, type RecordToSend } from '../records/record.ts'
 import type { GroupWaitOptions, WaitOptions } from '../waits/waits.ts'
 
 const RECORD_FIELDS = [
@@ -147,8 +147,8 @@ export function checkRecord(record: unknown): RecordToSend {
   }
   if (value === undefined)
     throw usageFailure('A record needs a value. Pass null to send a tombstone.')
-  checkPart('value', value, record['valueSchema'])
-  checkPart('key', key ?? null, record['keySchema'])
+  checkPart('value', value, schemaOf(record, 'value'))
+  checkPart('key', key ?? null, schemaOf(record, 'key'))
   const pairs = isObject(headers) ? headerPairs(headers as RecordToSend['headers']) : headers
   if (!isPairList(pairs)) {
     rejectValue('headers', headers, "an object such as { trace: '7' }, or [name, value] pairs")
@@ -165,21 +165,7 @@ export function checkRecord(record: unknown): RecordToSend {
 }
 
 function checkPart(part: string, content: unknown, schema: unknown): void {
-  if (schema === undefined || typeof content !== 'bigint') checkContent(`record ${part}`, content)
-  if (schema === undefined || (typeof schema === 'string' && schema !== '')) return
-  const what = `${part} schema`
-  if (!isPlain(schema)) {
-    rejectValue(
-      what,
-      schema,
-      `a subject such as 'orders-${part}', or { subject, version, message }`,
-    )
-  }
-  checkFields(what, schema, ['subject', 'version', 'message'])
-  const { subject, version, message } = schema
-  checkText(`subject of the ${what}`, subject)
-  if (version !== undefined) checkInteger(`version of the ${what}`, version, 1)
-  if (message !== undefined) checkText(`message of the ${what}`, message)
+  if (!schema || typeof content !== 'bigint') checkContent(`record ${part}`, content)
 }
 
 export function isPairList(value: unknown): value is readonly (readonly [string, unknown])[] {

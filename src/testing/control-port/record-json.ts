@@ -13,7 +13,6 @@ import {
   headerPairs,
   KafkaRecord,
   PARTS,
-  partsWithSchema,
   type RecordToSend,
 } from '../records/record.ts'
 import { JsonSource } from '../schemas/schema-encoder.ts'
@@ -28,12 +27,12 @@ const decoding = {
 }
 const schemaChoice = {
   oneOf: [
-    text,
+    { type: ['string', 'null'] },
     object({ subject: text, version: { ...count, minimum: 1 }, message: text }, ['subject']),
   ],
   description:
     "Encode the content with this subject's schema, unless it is null (default: the latest " +
-    'version, and the first Protobuf message)',
+    'version, and the first Protobuf message). null means no schema',
 }
 export const record = object({
   topic: text,
@@ -45,7 +44,7 @@ export const record = object({
   headers: { type: 'object', additionalProperties: { type: ['string', 'null'] } },
   keyBase64: {
     ...text,
-    description: 'The key in base64, present only if the key is not valid UTF-8',
+    description: 'The key in base64, present only if the key has a schema or is not valid UTF-8',
   },
   valueBase64: {
     ...text,
@@ -64,7 +63,7 @@ const newHeaders = {
 }
 export const newRecord = object(
   {
-    key: { description: 'Sent in the same way as the value (default: no key)' },
+    key: { description: 'Like the value, but TOPIC-key also encodes a string (default: no key)' },
     value: {
       description:
         'A string is sent unchanged, and null is a tombstone. Any other value is encoded with ' +
@@ -103,7 +102,9 @@ export function recordJson(
     key,
     value,
     headers,
-    ...(keyBytes === null || isUtf8(keyBytes) ? {} : { keyBase64: base64(keyBytes) }),
+    ...(keyBytes === null || Buffer.from(key!).equals(keyBytes)
+      ? {}
+      : { keyBase64: base64(keyBytes) }),
     ...(valueBytes === null || isUtf8(valueBytes) ? {} : { valueBase64: base64(valueBytes) }),
     ...(binaryHeaders.length > 0 && { headersBase64: Object.fromEntries(binaryHeaders) }),
     ...(query.get('decode') === 'true' && {
@@ -128,9 +129,8 @@ export function recordsFrom({ body, bodyText }: ControlRequest): RecordToSend[] 
   return (Array.isArray(body) ? body : [body]).map((given, i) => {
     let record = recordFrom(given)
     for (const part of PARTS) {
-      const hasSchema = partsWithSchema(record).includes(part)
       if (record[part] === null || ArrayBuffer.isView(record[part])) continue
-      if (typeof record[part] === 'string' && !hasSchema) continue
+      if (typeof record[part] === 'string') continue
       sources ??= Array.isArray(body) ? membersOf(bodyText) : [{ text: bodyText }]
       const json = memberText(sources[i]!.text, part)
       const source = withoutOptionalEscapes(json)

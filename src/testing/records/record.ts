@@ -3,6 +3,8 @@
 // `produce` sends an ArrayBuffer as bytes, a Map as a JSON object and a Set as a JSON array.
 import { isMap, tagOf } from '../../../base/built-in-types.ts'
 import { parseExact } from '../../../base/exact-json.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
+import { parseRecordSchema, type RecordSchema } from '../../client/records/record-schema.ts'
 import type { ConsumedRecord } from '../../client/readers/consume.ts'
 import type { Partitioner } from '../../client/partitioner.ts'
 import type { OutgoingRecord } from '../../client/producer/produce.ts'
@@ -25,7 +27,10 @@ export class KafkaRecord {
   readonly offset: number
   /** The timestamp set by the producer or the broker, in milliseconds since the epoch. */
   readonly timestamp: number
-  /** The key, decoded as UTF-8, or null if the record has none. */
+  /**
+   * The key as text, or null if the record has none. A key with a schema is its decoded string, or
+   * its JSON if it is not a string.
+   */
   readonly key: string | null
   /** The value, decoded as UTF-8, or null for a tombstone. */
   readonly value: string | null
@@ -39,7 +44,7 @@ export class KafkaRecord {
     this.partition = record.partition
     this.offset = record.offset
     this.timestamp = record.timestamp
-    this.key = text(record.key)
+    this.key = decodedText(decode('key')) ?? text(record.key)
     this.value = text(record.value)
     this.headers = Object.fromEntries(record.headers.map(({ key, value }) => [key, text(value)]))
     this.#record = record
@@ -115,23 +120,30 @@ export class KafkaRecord {
   }
 }
 
+function decodedText(decoding: Decoding | undefined): string | undefined {
+  if (decoding === undefined || !('json' in decoding)) return undefined
+  const { json } = decoding
+  return json.startsWith('"') ? (JSON.parse(json) as string) : json
+}
+
 function text(bytes: Uint8Array | null): string | null {
   if (bytes === null) return null
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString()
 }
 
 /**
- * A key or value for `produce`. Strings, bytes and null are sent unchanged, and other values as
- * JSON.
+ * A key or value for `produce`. Without a schema, strings, bytes and null are sent unchanged, and
+ * other values as JSON.
  */
 export type Content = string | Uint8Array | null | object | number | boolean
 
 /**
  * A subject in the fixture's schema registry, such as 'orders-value'. An object can also select a
- * version (default: the latest) and a Protobuf message (default: the first).
+ * version (default: the latest) and a Protobuf message (default: the first). Null means no schema.
  */
 export type SchemaChoice =
   | string
+  | null
   | { readonly subject: string; readonly version?: number; readonly message?: string }
 
 /** A record for `kafka.produce()`. */
@@ -140,7 +152,7 @@ export interface RecordToSend {
   readonly key?: Content
   /** The value, or null for a tombstone. */
   readonly value: Content
-  /** Like `valueSchema`, for the key and the subject TOPIC-key. */
+  /** Like `valueSchema`, for the key and the subject TOPIC-key, which encodes strings too. */
   readonly keySchema?: SchemaChoice
   /**
    * Encodes the value with this schema, in Confluent's wire format. Null stays a tombstone.
@@ -160,10 +172,20 @@ export interface RecordToSend {
   readonly partitioner?: Partitioner
 }
 
+/** Returns the schema that the record names. Throws StartFailure. */
+export function schemaOf(
+  record: { readonly keySchema?: unknown; readonly valueSchema?: unknown },
+  part: RecordPart,
+): RecordSchema | null | undefined {
+  return parseRecordSchema(record[`${part}Schema`], (why) => {
+    throw usageFailure(`Invalid ${part}Schema. ${why}`)
+  })
+}
+
 /** Returns the parts that must be encoded. As in Confluent's serializers, null is not encoded. */
 export function partsWithSchema(record: RecordToSend): RecordPart[] {
   return PARTS.filter(
-    (part) => record[`${part}Schema`] !== undefined && (record[part] ?? null) !== null,
+    (part) => (record[`${part}Schema`] ?? null) !== null && (record[part] ?? null) !== null,
   )
 }
 

@@ -4,7 +4,14 @@ import { type Content, subjectOf } from '../../addons/registry/serde/schema-choi
 import { isSchemaError, SUBJECT_NOT_FOUND } from '../../addons/registry/serde/schema-errors.ts'
 import { EncodingError, TopicEncoder } from '../../addons/registry/serde/topic-encoder.ts'
 import type { StartedCluster } from '../brokers/started.ts'
-import { NO_REGISTRY, PARTS, type RecordPart, type RecordToSend } from '../records/record.ts'
+import {
+  isArrayBuffer,
+  NO_REGISTRY,
+  PARTS,
+  type RecordPart,
+  type RecordToSend,
+  schemaOf,
+} from '../records/record.ts'
 import { schemaRecordsOf } from './registry-access.ts'
 
 const MAX_LISTED_SUBJECTS = 20
@@ -33,7 +40,6 @@ export async function encodeRecords(
     registry: registry
       ? { open: () => schemaRecordsOf(registry, instruments.machineClock) }
       : { advice: NO_REGISTRY },
-    covers: { key: 'non-text', value: 'non-text' },
     hasSubject: (subject) => subjects.has(subject),
   })
   const encoded = [...records]
@@ -45,7 +51,9 @@ export async function encodeRecords(
       const content = contents[part]
       try {
         checkMessage(content, encoder.schemaOf(part, content)?.schema.type)
-        const replaced = encoder.encodePart(part, content) ?? content.json
+        const given = record[part]
+        const source = given instanceof JsonSource ? given.text : undefined
+        const replaced = encoder.encodePart(part, content) ?? source
         if (replaced !== undefined) encoded[i] = { ...encoded[i]!, [part]: replaced }
       } catch (error) {
         if (!(error instanceof EncodingError)) throw error
@@ -59,20 +67,18 @@ export async function encodeRecords(
   return encoded
 }
 
-interface FixtureContent extends Content {
-  readonly schema: { readonly subject: string; readonly message?: string } | undefined
-}
-
-function contentOf(record: RecordToSend, part: RecordPart): FixtureContent {
+function contentOf(record: RecordToSend, part: RecordPart): Content {
   const content = record[part]
-  const given = record[`${part}Schema`]
-  const schema = typeof given === 'string' ? { subject: given } : given
-  return content instanceof JsonSource
-    ? { json: content.text, schema }
-    : { native: content, schema }
+  const schema = schemaOf(record, part)
+  if (content instanceof JsonSource) return { json: content.text, schema }
+  const isString = typeof content === 'string'
+  const isBytes = ArrayBuffer.isView(content) || isArrayBuffer(content)
+  // Tests write poison records, so a string value is encoded only if it names a schema.
+  if (schema === undefined && (isBytes || (isString && part === 'value'))) return {}
+  return isString ? { json: JSON.stringify(content), schema } : { native: content, schema }
 }
 
-function checkMessage({ schema }: FixtureContent, type: string | undefined): void {
+function checkMessage({ schema }: Content, type: string | undefined): void {
   if (schema?.message === undefined || type === undefined || type === 'PROTOBUF') return
   const reason = 'Only a Protobuf schema has messages. Remove the "message" field.'
   throw new EncodingError('Invalid schema choice.', new Error(reason))

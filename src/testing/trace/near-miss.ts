@@ -1,6 +1,7 @@
 // Finds the record that a wait almost matched. One differing field is not enough, because the
 // record of another order also differs only in its key. The difference must be one of spelling or
 // type, or the filter's key or ID must show that this is the awaited record.
+import { tryParseJson } from '../../../base/exact-json.ts'
 import { truncateText, type NearMiss } from '../../addons/trace/events.ts'
 import { containsFields } from '../records/contains-fields.ts'
 import type { KafkaRecord } from '../records/record.ts'
@@ -17,7 +18,7 @@ export function nearMissOf(
   let identified: NearMiss | undefined
   for (const record of records) {
     const { key, value, headers, partition, offset } = record
-    const fields = { key, value, headers, json: tryParseJson(value) }
+    const fields = { key, value, headers, json: tryParseJson(value ?? 'null') }
     const failed = conditions.filter((one) => !containsFields(valueAt(fields, one.path), one.value))
     const [condition] = failed
     // The wait wanted more records of this kind.
@@ -88,12 +89,4 @@ function valueAt(fields: unknown, path: readonly string[]): unknown {
         : undefined,
     fields,
   )
-}
-
-function tryParseJson(text: string | null): unknown {
-  try {
-    return text === null ? null : JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }

@@ -1,7 +1,11 @@
-// Decides which schema encodes a key or value, for `samsa produce`, seeds, the console and the
-// fixture. A record's own `keySchema` or `valueSchema` comes first, and then the topic's schema,
-// which is the subject TOPIC-key or TOPIC-value by default. This file does not load the formats.
-import { isObject, tagOf } from '../../../../base/built-in-types.ts'
+// Decides which schema encodes a key or value, and encodes it, for `samsa produce`, seeds, the
+// console and the fixture. A record's own `keySchema` or `valueSchema` comes first, and then the
+// topic's schema, which is the subject TOPIC-key or TOPIC-value by default. This file does not load
+// the formats.
+import { tryParseJson } from '../../../../base/exact-json.ts'
+import type { RecordSchema } from '../../../client/records/record-schema.ts'
+import { isSchemaError } from './schema-errors.ts'
+import { idPrefix } from './wire.ts'
 
 export const PARTS = ['key', 'value'] as const
 export type Part = (typeof PARTS)[number]
@@ -11,8 +15,8 @@ export interface Content {
   readonly json?: string | undefined
   /** An application's value, which can have bytes inside. It replaces `json`. */
   readonly native?: unknown
-  /** The record's `keySchema` or `valueSchema`: an object, or null for no schema. */
-  readonly schema?: unknown
+  /** The record's `keySchema` or `valueSchema`. Null stands for no schema. */
+  readonly schema?: RecordSchema | null | undefined
 }
 
 export interface SchemaSelector {
@@ -25,17 +29,12 @@ export interface SchemaSelector {
   readonly decodedWith?: { readonly id: number; readonly type: unknown; readonly name: unknown }
 }
 
-/**
- * The content that the topic's schema encodes. Each level includes the one before:
- * - 'structures': JSON objects and arrays, which are encoded wherever a registry is known
- * - 'non-text': numbers and booleans too
- * - 'all': strings too
- */
-export type Coverage = 'structures' | 'non-text' | 'all'
-
-export interface TopicSchema {
-  readonly selector: SchemaSelector
-  readonly covers: Coverage
+/** Its functions return the bytes to store, or throw InvalidRecord. */
+export interface ContentWriter {
+  encode(json: string): Buffer
+  encodeNative?(value: unknown): Buffer
+  /** Undefined if an option has chosen the schema. In a seed, the ID is 0 until it is applied. */
+  readonly registered?: { readonly id: number }
 }
 
 export function subjectOf(topic: string, part: Part): string {
@@ -43,65 +42,74 @@ export function subjectOf(topic: string, part: Part): string {
 }
 
 /**
- * Returns `ofTopic.selector` itself if the topic's schema applies, another selector if the record
- * names its schema, and undefined if the content is stored as it is.
+ * Returns `ofTopic` itself if the topic's schema applies, another selector if the record names its
+ * schema, and undefined if the content is stored as it is.
  */
-export function chooseSchema(content: Content, ofTopic: TopicSchema): SchemaSelector | undefined {
+export function chooseSchema(
+  content: Content,
+  ofTopic: SchemaSelector,
+): SchemaSelector | undefined {
   const { schema } = content
-  if (schema === null) return undefined
-  const level = levelOf(content)
-  if (level === undefined) return undefined
-  if (isObject(schema)) return ownSelector(schema, ofTopic.selector)
-  const { covers } = ofTopic
-  const isCovered = covers === 'all' || level === 'structures' || level === covers
-  return isCovered ? ofTopic.selector : undefined
-}
-
-/** Returns the lowest coverage that includes the content. */
-function levelOf({ json, native }: Content): Coverage | undefined {
-  if (json !== undefined) {
-    if (/^\s*[[{]/.test(json)) return 'structures'
-    return json.startsWith('"') ? 'all' : 'non-text'
-  }
-  if (native === undefined || native === null) return undefined
-  const isBytes = ArrayBuffer.isView(native) || tagOf(native).endsWith('ArrayBuffer]')
-  if (typeof native === 'string' || isBytes) return 'all'
-  return typeof native === 'object' ? 'structures' : 'non-text'
-}
-
-/** `samsa consume` writes `id`, `type` and `name`, and `samsa export` the other fields. */
-function ownSelector(given: Record<string, unknown>, ofTopic: SchemaSelector): SchemaSelector {
-  const { subject, version, id, type, name } = given
-  const named = given['message'] ?? (type === 'PROTOBUF' ? name : undefined)
-  const base: SchemaSelector = typeof subject === 'string' ? { subject } : ofTopic
-  const hasId = base === ofTopic && typeof id === 'number'
+  if (schema === null || (content.json ?? content.native ?? null) === null) return undefined
+  if (schema === undefined) return ofTopic
+  const { subject, version, id, type, name } = schema
+  const message = schema.message ?? (type === 'PROTOBUF' ? name : undefined)
+  const base: SchemaSelector = subject === undefined ? ofTopic : { subject }
+  const hasId = subject === undefined && typeof id === 'number'
   return {
     subject: base.subject,
-    version: typeof version === 'number' ? version : base.version,
-    message: typeof named === 'string' ? named : base.message,
-    ...(hasId && { decodedWith: { id, type, name: named ?? name } }),
+    version: version ?? base.version,
+    message: typeof message === 'string' ? message : base.message,
+    ...(hasId && { decodedWith: { id, type, name: message ?? name } }),
   }
 }
 
 /**
- * Encodes JSON with a schema. A string can be the value itself or the value's JSON, and the schema
- * decides which it is. `isText` says that the file's format has only text. `encode` and this
- * function return the reason if the JSON does not match.
+ * Returns the bytes, or the reason why the content does not match. A string can be the value itself
+ * or the value's JSON, and the schema decides which it is. `isText` says that the file's format has
+ * only text.
  */
-export function encodeJson(
-  json: string,
+export function encodeContent(
+  content: Content,
+  writer: ContentWriter,
   isText: boolean,
-  encode: (json: string) => Buffer | string,
 ): Buffer | string {
-  const text = json.startsWith('"') ? (JSON.parse(json) as string) : undefined
-  const readings = text === undefined ? [json] : [json, text]
-  const looksLikeJson = /^\s*[[{]/.test(text ?? '')
-  if (looksLikeJson && isText) readings.reverse()
+  const { json, native, schema } = content
+  if (schema?.encoded === true) return withSchemaId(content, writer)
+  if (json === undefined) return attempt(() => writer.encodeNative!(native))
+  const text = json.startsWith('"') ? tryParseJson(json) : undefined
+  if (typeof text !== 'string') return attempt(() => writer.encode(json))
+  const looksLikeJson = /^\s*[[{]/.test(text)
   let problem: string | undefined
-  for (const reading of readings) {
-    const result = encode(reading)
+  for (const reading of looksLikeJson && isText ? [text, json] : [json, text]) {
+    const result = attempt(() => writer.encode(reading))
     if (typeof result !== 'string') return result
     if (problem === undefined || (looksLikeJson && reading === text)) problem = result
   }
   return problem!
+}
+
+/** Says how to store a key or value that the topic's schema rejects. */
+export function unencodedAdvice(part: Part): string {
+  return `To store it unchanged, give the record "${part}Schema": null`
+}
+
+function withSchemaId({ json, schema }: Content, { registered }: ContentWriter): Buffer | string {
+  const base64 = /^\{\s*"base64"\s*:\s*"([\w+/=]*)"\s*\}$/.exec(json ?? '')?.[1]
+  if (base64 === undefined) return 'Expected {"base64": "..."} with "encoded": true.'
+  if (registered === undefined) return 'It is already encoded, so no option can change its schema.'
+  // An unknown ID falls back to the subject's latest version, which could misread the data.
+  const { subject, id = registered.id } = schema!
+  if (subject === undefined && registered.id !== 0 && id !== registered.id)
+    return `It is encoded with schema ${JSON.stringify(id)}, which this registry does not have.`
+  return Buffer.concat([idPrefix(registered.id), Buffer.from(base64, 'base64')])
+}
+
+function attempt(encode: () => Buffer): Buffer | string {
+  try {
+    return encode()
+  } catch (error) {
+    if (!isSchemaError(error)) throw error
+    return error.message
+  }
 }

@@ -1,24 +1,30 @@
 // Encodes the keys and values for one topic with the schemas that schema-choice.ts selects.
 // Encoding is synchronous, so `prepare` fetches a record's schemas first. The formats are loaded
 // only when a record needs a schema.
-import { isError, isObject } from '../../../../base/built-in-types.ts'
-import { chooseSchema, type Content, type Coverage, encodeJson } from './schema-choice.ts'
-import { type Part, PARTS, type SchemaSelector, subjectOf } from './schema-choice.ts'
+import { isError } from '../../../../base/built-in-types.ts'
+import { tryParseJson } from '../../../../base/exact-json.ts'
+import { chooseSchema, type Content, type ContentWriter, encodeContent } from './schema-choice.ts'
+import {
+  type Part,
+  PARTS,
+  type SchemaSelector,
+  subjectOf,
+  unencodedAdvice,
+} from './schema-choice.ts'
 import type { RegisteredSchema } from './registry-client.ts'
-import type { TopicSchema } from './schema-choice.ts'
 import { isSchemaError, SUBJECT_NOT_FOUND } from './schema-errors.ts'
-import type { RecordWriter, SchemaRecords, SelectedWriter } from './schema-records.ts'
-import { SCHEMA_HEADERS } from './wire.ts'
+import type { SchemaRecords, SelectedWriter } from './schema-records.ts'
+import { SCHEMA_HEADERS, schemaKeyOf } from './wire.ts'
 
-type Writer = Pick<RecordWriter, 'encode'> & Partial<SelectedWriter>
+type Writer = ContentWriter & Partial<SelectedWriter>
 type ByPart<Value> = { readonly [Name in Part]?: Value | undefined }
 
 export interface TopicEncoderOptions {
   readonly topic: string
   /** Without a registry, `advice` is the error for a record that names its schema. */
   readonly registry: { readonly open: () => Promise<SchemaRecords> } | { readonly advice: string }
-  /** Default: 'structures'. */
-  readonly covers?: ByPart<Coverage>
+  /** Names the format that stores each line unchanged, if the user can choose it. */
+  readonly linesFormat?: string | undefined
   /** The writers that the user has chosen for all records, even those that name their schema. */
   readonly fixed?: ByPart<Writer>
   /** Saves the lookup of a missing subject, for a registry in this process. */
@@ -55,7 +61,7 @@ const MAX_WRITERS = 1000
 
 export class TopicEncoder {
   readonly #options: TopicEncoderOptions
-  readonly #topicSchemas: Readonly<Record<Part, TopicSchema>>
+  readonly #topicSchemas: Readonly<Record<Part, SchemaSelector>>
   /** The results of the lookups for the topic's subjects. Null if the subject does not exist. */
   readonly #ofTopic: { [Name in Part]?: SelectedWriter | EncodingError | null } = {}
   /** The results of the lookups for the schemas that records name. */
@@ -64,13 +70,13 @@ export class TopicEncoder {
 
   constructor(options: TopicEncoderOptions) {
     this.#options = options
-    const [key, value] = PARTS.map((part) => ({
-      selector: { subject: subjectOf(options.topic, part) },
-      covers: options.covers?.[part] ?? 'structures',
-    }))
-    this.#topicSchemas = { key: key!, value: value! }
+    const { topic } = options
+    this.#topicSchemas = {
+      key: { subject: subjectOf(topic, 'key') },
+      value: { subject: subjectOf(topic, 'value') },
+    }
     for (const part of PARTS) {
-      const mayExist = options.hasSubject?.(subjectOf(options.topic, part)) ?? true
+      const mayExist = options.hasSubject?.(subjectOf(topic, part)) ?? true
       if (!mayExist || 'advice' in options.registry) this.#ofTopic[part] = null
     }
   }
@@ -109,10 +115,7 @@ export class TopicEncoder {
     return unwrapped(this.#found(part, content))?.registered
   }
 
-  /**
-   * Encodes a prepared record. With `isText`, a string may hold the JSON that is to be encoded.
-   * Throws EncodingError.
-   */
+  /** Encodes a prepared record. `isText` is that of `encodeContent`. Throws EncodingError. */
   encode<Header extends { readonly key: string }>(
     record: RecordToEncode<Header>,
     isText = false,
@@ -132,18 +135,12 @@ export class TopicEncoder {
   encodePart(part: Part, content: Content, isText = false): Buffer | undefined {
     const writer = unwrapped(this.#found(part, content))
     if (writer === undefined) return undefined
-    const { json, native } = content
-    const encode = (text: string | undefined): Buffer | string => {
-      try {
-        return text === undefined ? writer.encodeNative!(native) : writer.encode(text)
-      } catch (error) {
-        if (!isSchemaError(error)) throw error
-        return error.message
-      }
-    }
-    const result = isText ? encodeJson(json!, true, encode) : encode(json)
+    const result = encodeContent(content, writer, isText)
     if (typeof result !== 'string') return result
-    throw new EncodingError(`The ${part} does not match its schema.`, new Error(result))
+    const { linesFormat } = this.#options
+    const orLines = linesFormat === undefined ? '' : `, or use ${linesFormat}`
+    const advice = writer === this.#ofTopic[part] ? ` ${unencodedAdvice(part)}${orLines}.` : ''
+    throw new EncodingError(`The ${part} does not match its schema.`, new Error(result + advice))
   }
 
   /** Returns null if the content has no schema, and undefined if a lookup is needed. */
@@ -151,10 +148,11 @@ export class TopicEncoder {
     const fixed = this.#options.fixed?.[part]
     if (fixed !== undefined) return (content.json ?? content.native) === undefined ? null : fixed
     // This spares most records without a schema the creation of their JSON.
-    if (this.#ofTopic[part] === null && !isObject(content.schema)) return null
+    if (this.#ofTopic[part] === null && !content.schema) return null
+    if (isStoredText(content)) return null
     const selector = chooseSchema(content, this.#topicSchemas[part])
     if (selector === undefined) return null
-    if (selector === this.#topicSchemas[part].selector) return this.#ofTopic[part]
+    if (selector === this.#topicSchemas[part]) return this.#ofTopic[part]
     return this.#named.get(keyOf(part, selector))
   }
 
@@ -163,7 +161,7 @@ export class TopicEncoder {
     for (const part of PARTS) {
       if (this.#found(part, record[part]) !== undefined) continue
       const selector = chooseSchema(record[part], this.#topicSchemas[part])!
-      if (selector === this.#topicSchemas[part].selector) await this.#lookUpTopic(part)
+      if (selector === this.#topicSchemas[part]) await this.#lookUpTopic(part)
       else {
         const problem = `Cannot use the ${part}Schema of this record.`
         this.#named.set(keyOf(part, selector), await this.#select(selector, problem))
@@ -172,7 +170,7 @@ export class TopicEncoder {
   }
 
   async #lookUpTopic(part: Part): Promise<void> {
-    const { selector } = this.#topicSchemas[part]
+    const selector = this.#topicSchemas[part]
     const problem = `Cannot find out whether the ${part}s need the schema of ${selector.subject}.`
     const found = await this.#select(selector, problem)
     const isMissing =
@@ -194,6 +192,12 @@ export class TopicEncoder {
       return new EncodingError(problem, error)
     }
   }
+}
+
+/** Text that starts with a schema ID is from a dump, even if that does not name its source. */
+function isStoredText({ json, schema }: Content): boolean {
+  if (schema !== undefined || !json?.startsWith('"\\u0000')) return false
+  return schemaKeyOf(Buffer.from(String(tryParseJson(json)))) !== undefined
 }
 
 function keyOf(part: Part, selector: SchemaSelector): string {

@@ -1,0 +1,128 @@
+// Sends each record through every way in, and compares the result with that of a seed's file.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { seedsOf } from '../support/seeds.ts'
+import { type Bench, startBench } from './bench.ts'
+import { type Case, caseOf, type TopicShape } from './generator.ts'
+import { TEST_WAYS_IN, type WayIn, WAYS_IN } from './ways-in.ts'
+
+const ALL_WAYS = { ...WAYS_IN, ...TEST_WAYS_IN }
+
+interface Difference {
+  readonly reason: string
+  readonly ways: RegExp
+  readonly applies: (record: Record<string, unknown>, shape: TopicShape) => boolean
+}
+
+/** Every other difference between two ways is a bug. */
+const DIFFERENCES: Difference[] = [
+  {
+    reason: 'Tests write poison records, so a string value is encoded only if it names a schema.',
+    ways: /fixture|control port/,
+    applies: ({ value, valueSchema }, shape) =>
+      typeof value === 'string' && valueSchema === undefined && shape.value !== undefined,
+  },
+  {
+    reason: "An application's null is never encoded, as in Confluent's serializers.",
+    ways: /fixture|control port/,
+    applies: (record) =>
+      ['key', 'value'].some((part) => record[part] === null && record[`${part}Schema`]),
+  },
+  {
+    reason: 'A copy keeps a timestamp of -1, which means none. Elsewhere it means the present.',
+    ways: /produce --json/,
+    applies: ({ timestamp }) => timestamp === -1,
+  },
+]
+
+let bench: Bench
+beforeAll(async () => {
+  bench = await startBench()
+})
+afterAll(() => bench.stop())
+
+const hex = (bytes: Uint8Array | null) => bytes && Buffer.from(bytes).toString('hex')
+
+async function outcomeOf(way: WayIn, { shape, file }: Case) {
+  const target = await bench.create(shape)
+  const refusal = await way.write(bench, target, file)
+  const stored = (await bench.records(target.topic)).map((record) => ({
+    key: hex(record.key),
+    value: hex(record.value),
+    headers: record.headers.map(({ key, value }) => [key, hex(value)]),
+    partition:
+      record.key === null && !/"partition"|,0\n$/.test(file.text) ? 'any' : record.partition,
+    time: /"timestamp":(?:\d|"\d\d)/.test(file.text)
+      ? record.timestamp
+      : `in ${Math.round((record.timestamp - Date.now()) / 3_600_000)} hours`,
+  }))
+  return { refusal, result: { isRefused: refusal !== undefined, stored } }
+}
+
+/** Resolves with the outcome of each way that must agree. */
+async function compare(given: Case) {
+  const { shape, file } = given
+  const record = file.name === 'data.jsonl' ? JSON.parse(file.text) : {}
+  const outcomes = []
+  for (const [name, way] of Object.entries(ALL_WAYS)) {
+    if (way.reads?.(file) === false) continue
+    if (DIFFERENCES.some(({ ways, applies }) => ways.test(name) && applies(record, shape))) continue
+    const outcome = await outcomeOf(way, given)
+    outcomes.push(outcome)
+    const [first] = outcomes
+    const context = [name, JSON.stringify(shape), file.text, outcome.refusal ?? first.refusal]
+    expect(outcome.result, context.join('\n')).toEqual(first.result)
+  }
+  return outcomes
+}
+
+test.each(seedsOf(1, 160))('every way in agrees on the record of seed %i', async (seed) => {
+  expect((await compare(caseOf(seed))).length).toBeGreaterThan(3)
+})
+
+const fileOf = (text: string): Case['file'] => ({
+  name: text.startsWith('{') ? 'data.jsonl' : 'data.csv',
+  text: `${text}\n`,
+})
+
+test.each([
+  ['key', 'text.avsc', '{"key":"ann","value":null}', '06616e6e'],
+  ['key', 'long.avsc', '{"key":7,"value":null}', '0e'],
+  ['key', 'long.avsc', '{"key":"7","value":null}', '0e'],
+  ['value', 'flag.avsc', '{"value":true}', '01'],
+  ['value', 'text.avsc', '{"value":"ann"}', '06616e6e'],
+  ['value', 'id.avsc', '{"value":"{\\"id\\":7}"}', '0e'],
+  ['value', 'id.avsc', 'key,value\nann,"{""id"":7}"', '0e'],
+] as const)("the %s's subject with %s encodes %j", async (part, schema, text, payload) => {
+  const [{ result }] = await compare({
+    shape: { partitions: 3, [part]: schema },
+    file: fileOf(text),
+  })
+  const id = await bench.register(schema, schema)
+  expect(result.stored.map((record) => record[part])).toEqual([
+    id.toString(16).padStart(10, '0') + payload,
+  ])
+})
+
+test.each([
+  ['{"value":{"id":7},"valueSchema":"refund"}', '00000000010e'],
+  ['{"value":{"base64":"Dg=="},"valueSchema":{"subject":"refund","encoded":true}}', '00000000010e'],
+  ['{"value":"bad","valueSchema":null}', '626164'],
+  ['{"value":{},"valueSchema":null}', '7b7d'],
+])("%s overrides the topic's subject", async (text, value) => {
+  const shape = { partitions: 1, value: 'note.avsc' } as const
+  const [{ result }] = await compare({ shape, file: fileOf(text) })
+  expect(result.stored).toMatchObject([{ value }])
+})
+
+test.each([
+  ['{"value":{"id":7},"valueSchema":{"subjet":"refund"}}', /subjet.*Did you mean subject\?/s],
+  ['{"value":{"id":7},"valueSchema":7}', /valueSchema/],
+  ['{"value":"poison"}', /valueSchema\\?": null/],
+  ['{"key":"ann","value":null}', /keySchema\\?"?: null/],
+])('%s is refused, with advice', async (text, advice) => {
+  const shape = { partitions: 1, key: 'id.avsc', value: 'id.avsc' } as const
+  for (const { refusal, result } of await compare({ shape, file: fileOf(text) })) {
+    expect(refusal?.replaceAll(/\s+/g, ' ')).toMatch(advice)
+    expect(result.stored).toEqual([])
+  }
+})
