@@ -1,6 +1,7 @@
 // The request and response types of the console's HTTP API, shared by the server and the page. To
 // add a call, add an entry to Calls and a handler in calls.ts, then use `callApi` (or `listen`) in
 // the page.
+import type { Partitioner } from '../../client/partitioner.ts'
 import type { Finding } from '../../telemetry/finding.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
 import type { ResetTarget } from '../../client/admin/reset-target.ts'
@@ -14,6 +15,8 @@ import type { ImportCalls } from './import-contract.ts'
 import type { GroupLag, Overview } from './overview-contract.ts'
 import type {
   CopyLine,
+  CopyPlan,
+  CopyRequest,
   FullRecord,
   LiveLine,
   LiveRequest,
@@ -67,7 +70,8 @@ export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   readonly createTopic: { request: NewTopic; response: EmptyBody }
   readonly deleteTopic: { request: { topic: string } & Seen; response: EmptyBody }
   readonly emptyTopic: { request: { topic: string } & Seen; response: EmptyBody }
-  readonly copyRecords: { request: { from: string; to: string }; line: CopyLine }
+  readonly copyHash: { request: CopyPlan; response: Partitioner | null }
+  readonly copyRecords: { request: CopyRequest; line: CopyLine }
   readonly records: { request: RecordsRequest; response: RecordsPage }
   readonly record: { request: RecordLocation & WithDecoders; response: FullRecord }
   readonly hasRecords: { request: { records: readonly RecordLocation[] }; response: boolean }

@@ -1,14 +1,16 @@
 // Copies the records of a topic into its clone.
-import { type Client, consume, type ConsumedRecord } from '../../client/index.ts'
-import { type Partitioner, partitionOfKey } from '../../client/partitioner.ts'
-import { KeyHashes } from '../record-files/key-hashes.ts'
+import { type Client, consume } from '../../client/index.ts'
+import { type Partitioner, PARTITIONERS } from '../../client/partitioner.ts'
+import { partitionOfCopy } from '../record-files/copies.ts'
+import { KeyPlacement } from '../record-files/key-placement.ts'
 import type { ClusterSession } from './cluster-session.ts'
-import type { CopyLine } from './contract.ts'
 import { ConsoleError } from './errors.ts'
 import { partitionsByLeader } from './leaders.ts'
+import type { CopyLine, CopyPlan, CopyRequest } from './record-contract.ts'
 import { writeInOrder } from './write-in-order.ts'
 
-const DEFAULT_HASH = 'murmur2'
+/** The label of the field with which the clone and the import declare a hash. */
+export const HASH_OPTION = '"Key hash"'
 
 /**
  * Copies the records that a read_committed consumer can currently read from topic `from`. They keep
@@ -16,19 +18,28 @@ const DEFAULT_HASH = 'murmur2'
  */
 export async function* copyRecords(
   session: ClusterSession,
-  { from, to }: { readonly from: string; readonly to: string },
+  { from, to, partitioner }: CopyRequest,
   signal: AbortSignal,
 ): AsyncGenerator<CopyLine> {
   const { codecs } = session
   yield* session.stream(async function* (client: Client): AsyncGenerator<CopyLine> {
-    const { length: count } = (await client.topic(to)).partitions
-    const { count: sourceCount } = await partitionsByLeader(client, from, null)
-    const read = () => consume(client, from, { codecs, committed: true, signal })
-    const hash = sourceCount === count ? undefined : await hashOf(read, sourceCount)
+    const { length: partitions } = (await client.topic(to)).partitions
+    const { count: sourcePartitions } = await partitionsByLeader(client, from, null)
+    const hash =
+      declaredHash(partitioner) ?? (await copyHash(session, { from, partitions }, signal))
+    const placement = new KeyPlacement(hash ?? undefined)
+    // A key can be in several of the source's partitions, and its newest record must come last.
+    const byTime = sourcePartitions !== partitions
     let copied = 0
-    for await (const records of read()) {
+    for await (const records of consume(client, from, {
+      codecs,
+      committed: true,
+      byTime,
+      signal,
+    })) {
       const kept = records.map(({ key, value, headers, timestamp, partition: old }) => {
-        const partition = hash && key !== null ? partitionOfKey(key, count, hash) : old % count
+        const move = { sourcePartitions, partitions, key: key === null ? 'none' : 'same' } as const
+        const partition = partitionOfCopy(old, move) ?? placement.place(key!, partitions)
         return { key, value, headers, timestamp, partition }
       })
       const { left, failure } = await writeInOrder(client, to, kept)
@@ -41,19 +52,35 @@ export async function* copyRecords(
   })
 }
 
-/** Returns the hash that explains the partitions of all keys, or the default if none does. */
-async function hashOf(
-  read: () => AsyncIterable<readonly ConsumedRecord[]>,
-  partitions: number,
-): Promise<Partitioner> {
-  // One partition fits every hash.
-  if (partitions === 1) return DEFAULT_HASH
-  const hashes = new KeyHashes()
-  for await (const records of read()) {
-    for (const { key, partition } of records)
-      if (key !== null) hashes.add(key, partition, partitions)
-    // No further key can change the result.
-    if (hashes.fitting.every((hash) => hash === DEFAULT_HASH)) break
-  }
-  return hashes.fitting[0] ?? DEFAULT_HASH
+/**
+ * Returns the hash that the keys of topic `from` show, or null if a copy needs none. Rejects if the
+ * user must choose one.
+ */
+export async function copyHash(
+  session: ClusterSession,
+  { from, partitions }: CopyPlan,
+  signal: AbortSignal,
+): Promise<Partitioner | null> {
+  const { codecs } = session
+  const found = session.stream(async function* (client: Client) {
+    const { count } = await partitionsByLeader(client, from, null)
+    // One partition fits every hash.
+    if (count === partitions || count === 1 || partitions === 1) return
+    const placement = new KeyPlacement()
+    for await (const records of consume(client, from, { codecs, committed: true, signal })) {
+      for (const { key, partition } of records)
+        if (key !== null) placement.add(key, partition, count)
+      const problem = placement.problem(partitions ?? count, HASH_OPTION)
+      if (problem !== undefined) throw new ConsoleError(problem, 400)
+    }
+    yield placement.hashFor(count)
+  })
+  for await (const hash of found) return hash ?? null
+  return null
+}
+
+/** Throws ConsoleError if a request names an unknown hash. */
+export function declaredHash(name: Partitioner | undefined): Partitioner | undefined {
+  if (name === undefined || PARTITIONERS.includes(name)) return name
+  throw new ConsoleError(`The key hash must be one of ${PARTITIONERS.join(', ')}.`, 400)
 }

@@ -98,10 +98,11 @@ export async function* exportRecords(
 }
 
 async function sourceFinder(session: ClusterSession, topic: string): Promise<SourcesOf> {
-  const { clusterId: cluster, topics } = await (await session.client()).metadata([topic])
+  const client = await session.client()
+  const { clusterId: cluster, topics } = await client.metadata([topic])
   const source = { cluster, partitions: topics[0]!.partitions.length }
   const { records } = session.schemas
-  const sources = new DumpSources(records && new TopicFingerprints(records, topic))
+  const sources = new DumpSources(client, records && new TopicFingerprints(records, topic))
   return (stored) => sources.of(source, stored)
 }
 

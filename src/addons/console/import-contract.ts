@@ -1,4 +1,5 @@
 // The types of the console's HTTP API for parsing an import file, which the page uploads in chunks.
+import type { Partitioner } from '../../client/partitioner.ts'
 import type { RecordDraft } from '../record-files/content.ts'
 import type { ImportFormatError } from '../record-files/fields.ts'
 import type { RecordForm } from '../record-files/form.ts'
@@ -7,6 +8,8 @@ export interface ImportFile {
   readonly topic: string
   readonly name: string
   readonly form: RecordForm
+  /** The hash for the keys of a dump that move. By default, the keys must show it. */
+  readonly partitioner?: Partitioner | undefined
 }
 
 export interface ParseImportRequest {
@@ -41,6 +44,7 @@ export interface ParsedImport {
     /** A second possible reading of an ambiguous file. */
     readonly otherFix?: RecordForm | undefined
     readonly problem?: ImportFormatError['problem']
+    readonly needsHash?: true | undefined
   }
 }
 

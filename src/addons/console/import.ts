@@ -4,12 +4,16 @@ import { pushAll } from '../../../base/arrays.ts'
 import { describeTopicConfigs } from '../../client/admin/configs.ts'
 import { timestampRetentionMs } from '../../client/admin/retention.ts'
 import { columnsNotice, type Warn } from '../record-files/entry.ts'
-import { negativeTimeMessage, ImportFormatError } from '../record-files/fields.ts'
+import {
+  negativeTimeMessage,
+  ImportFormatError,
+  UndeclaredHashError,
+} from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'
 import { parseForm } from '../record-files/form.ts'
 import { HeldCopies } from '../record-files/held-copies.ts'
 import { fileReader, type ReadOptions } from '../record-files/record-file.ts'
-import { CopyError, copyTargetOf, TopicCopy } from '../record-files/topic-copy.ts'
+import { CopyError, copyTargetOf, HashError, TopicCopy } from '../record-files/topic-copy.ts'
 import { avroValues } from '../registry/serde/avro-values.ts'
 import { copyRegistryOf, InvalidRecord, InvalidSchema } from '../registry/serde/index.ts'
 import { chooseMessage, messagesOf } from '../registry/serde/record-codec.ts'
@@ -17,6 +21,7 @@ import { subjectOf } from '../registry/serde/schema-choice.ts'
 import { EncodingError, TopicEncoder } from '../registry/serde/topic-encoder.ts'
 import { columnTypesOf } from '../seed/column-types.ts'
 import type { ClusterSession } from './cluster-session.ts'
+import { declaredHash, HASH_OPTION } from './copy.ts'
 import { ConsoleError } from './errors.ts'
 import type {
   ImportedRecord,
@@ -80,7 +85,7 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
   const nowMs = session.options.clock.now()
   const notices: string[] = []
   const encoder = importEncoder(session, file.topic, notices)
-  const copy = importCopy(session, file.topic, encoder, notices)
+  const copy = importCopy(session, file, encoder, notices)
   const schemaTypes = format === 'table' ? await columnTypes(encoder) : undefined
   const warn: Warn = (message, line) => notices.push(`Line ${line}: ${message}`)
   const onColumns = (names: readonly string[]): void => void notices.push(columnsNotice(names))
@@ -123,7 +128,9 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
       if (!(error instanceof ImportFormatError)) throw error
       const { line, fix, otherFix, problem } = error
       const message = (line === undefined ? '' : `Line ${line}: `) + error.withoutLine
-      return { records: [], notices, hasMore: false, failure: { message, fix, otherFix, problem } }
+      const needsHash = error instanceof UndeclaredHashError || undefined
+      const failure = { message, fix, otherFix, problem, needsHash }
+      return { records: [], notices, hasMore: false, failure }
     }
   }
 }
@@ -145,7 +152,7 @@ function importEncoder(
 
 function importCopy(
   session: ClusterSession,
-  topic: string,
+  { topic, partitioner }: ImportFile,
   encoder: TopicEncoder,
   notices: string[],
 ): TopicCopy {
@@ -160,7 +167,8 @@ function importCopy(
       const { length: partitions } = (await client.topic(topic)).partitions
       return copyTargetOf(client, partitions)
     },
-    partitionerOption: "'samsa produce' and its option --partitioner",
+    partitioner: declaredHash(partitioner),
+    partitionerOption: HASH_OPTION,
     registryAdvice: NO_REGISTRY,
     onMove: (notice) => notices.push(notice),
   })
@@ -193,7 +201,8 @@ async function encoded(
     return { ...entry, key: field(key), value: field(value), headers, partition, isUnplaced }
   } catch (error) {
     if (!(error instanceof EncodingError || error instanceof CopyError)) throw error
-    throw new ImportFormatError(error.message, entry.line)
+    const Failure = error instanceof HashError ? UndeclaredHashError : ImportFormatError
+    throw new Failure(error.message, entry.line)
   }
 }
 

@@ -1,4 +1,5 @@
 // The types of the console's HTTP API for reading, searching and writing records.
+import type { Partitioner } from '../../client/partitioner.ts'
 import type { Content, RecordDraft } from '../record-files/content.ts'
 import type { Decoded, Decoders, Encoders, WithDecoders } from './schema-contract.ts'
 
@@ -204,6 +205,19 @@ export interface WriteFailure {
    * written.
    */
   readonly unsure: number
+}
+
+export interface CopyPlan {
+  readonly from: string
+  /** The clone's partition count, or null for the cluster's default. */
+  readonly partitions: number | null
+}
+
+export interface CopyRequest {
+  readonly from: string
+  readonly to: string
+  /** The hash for keys that move. By default, the keys must show it. */
+  readonly partitioner?: Partitioner | undefined
 }
 
 export interface CopyLine {

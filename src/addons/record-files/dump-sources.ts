@@ -1,30 +1,60 @@
 // Describes where the records of a dump come from, for `samsa consume --json` and the console's
 // download. A description has no address, so it can hold no credentials. copies.ts reads it.
+import { errors } from '../../../protocol/errors.ts'
 import type { DumpSource } from '../../client/records/record-json.ts'
 import type { TopicFingerprints } from '../registry/serde/index.ts'
 import { isSchemaError } from '../registry/serde/schema-errors.ts'
+import { SCHEMAS_TOPIC } from '../registry/serde/schema-evidence.ts'
 import { type RecordToDecode, schemaKeyIn } from '../registry/serde/topic-decoder.ts'
 
+export interface MetadataClient {
+  metadata(topics: readonly string[]): Promise<{
+    readonly clusterId: string | null
+    readonly topics: readonly { readonly errorCode: number; readonly topicId: string }[]
+  }>
+}
+
+export type ClusterIdentity = Pick<DumpSource, 'cluster' | 'registry'>
+
+export async function identityOf(client: MetadataClient): Promise<ClusterIdentity> {
+  const { clusterId: cluster, topics } = await client.metadata([SCHEMAS_TOPIC])
+  return { cluster, registry: topics.find(({ errorCode }) => errorCode === errors.NONE)?.topicId }
+}
+
 export class DumpSources {
+  readonly #client: MetadataClient
+  #identity: ClusterIdentity | undefined
   #fingerprints: TopicFingerprints | undefined
   readonly #onOutage: ((error: Error) => void) | undefined
 
   /** A dump is complete without fingerprints, so a registry that fails is only reported. */
-  constructor(fingerprints: TopicFingerprints | undefined, onOutage?: (error: Error) => void) {
+  constructor(
+    client: MetadataClient,
+    fingerprints: TopicFingerprints | undefined,
+    onOutage?: (error: Error) => void,
+  ) {
+    this.#client = client
     this.#fingerprints = fingerprints
     this.#onOutage = onOutage
   }
 
-  /** Returns the source of each record: `ofTopic`, with the fingerprints of its schemas. */
+  /** Returns the source of each record: `ofTopic`, with what its schema IDs stand for. */
   async of(ofTopic: DumpSource, records: readonly RecordToDecode[]): Promise<DumpSource[]> {
     const sources: DumpSource[] = []
     let last = ofTopic
+    let withRegistry: DumpSource | undefined
     for (const record of records) {
-      const asks =
-        this.#fingerprints && (schemaKeyIn(record, 'key') ?? schemaKeyIn(record, 'value'))
-      const source = asks ? await this.#withSchemas(ofTopic, record) : ofTopic
+      let source = ofTopic
+      if (schemaKeyIn(record, 'key') ?? schemaKeyIn(record, 'value')) {
+        this.#identity ??= await identityOf(this.#client)
+        withRegistry ??= { ...ofTopic, registry: this.#identity.registry }
+        source = this.#fingerprints ? await this.#withSchemas(withRegistry, record) : withRegistry
+      }
       // The same object lets the writer reuse its text.
-      const isSame = source.keySchema === last.keySchema && source.valueSchema === last.valueSchema
+      const isSame =
+        source.registry === last.registry &&
+        source.keySchema === last.keySchema &&
+        source.valueSchema === last.valueSchema
       sources.push((last = isSame ? last : source))
     }
     return sources

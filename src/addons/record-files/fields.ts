@@ -45,6 +45,9 @@ export class ImportFormatError extends Error {
   }
 }
 
+/** The keys of a dump do not show their hash, so the console's import asks for it. */
+export class UndeclaredHashError extends ImportFormatError {}
+
 /** Parses a timestamp that is not an integer. Returns NaN if the text is invalid. */
 export type DateParser = (text: string) => number
 

@@ -3,10 +3,8 @@
 // key. Nothing is registered, and only the registry that the user has chosen is contacted.
 import { isError } from '../../../base/built-in-types.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
-import { errors } from '../../../protocol/errors.ts'
-import { type Partitioner, partitionOfKey } from '../../client/partitioner.ts'
+import type { Partitioner } from '../../client/partitioner.ts'
 import type { ParsedField } from '../../client/records/record-json.ts'
-import { SCHEMAS_TOPIC } from '../registry/serde/schema-evidence.ts'
 import type { CopyRegistry } from '../registry/serde/fingerprints.ts'
 import { type Part, PARTS } from '../registry/serde/schema-choice.ts'
 import { EncodingError, type TopicEncoder } from '../registry/serde/topic-encoder.ts'
@@ -15,26 +13,18 @@ import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wir
 import { type CopiedRecord, type Move, partitionOfCopy, sourceKeyIdOf } from './copies.ts'
 import { fingerprintIn, idOfLong, sourceSchemaOf, subjectsOfCopy } from './copies.ts'
 import { keyInSource, UnnamedSchemas, unnamedSchemaProblem } from './copies.ts'
-import { KeyHashes, NO_HASH_FITS } from './key-hashes.ts'
+import { type ClusterIdentity, identityOf, type MetadataClient } from './dump-sources.ts'
+import { KeyPlacement } from './key-placement.ts'
 
-interface CopyTarget {
-  readonly cluster: string | null
+interface CopyTarget extends ClusterIdentity {
   readonly partitions: number
-  /** Whether a schema registry keeps its data in the cluster. */
-  readonly hasRegistry: boolean
-}
-
-interface Metadata {
-  readonly clusterId: string | null
-  readonly topics: readonly { readonly errorCode: number }[]
 }
 
 export async function copyTargetOf(
-  client: { metadata(topics: readonly string[]): Promise<Metadata> },
+  client: MetadataClient,
   partitions: number,
 ): Promise<CopyTarget> {
-  const { clusterId: cluster, topics } = await client.metadata([SCHEMAS_TOPIC])
-  return { cluster, partitions, hasRegistry: topics[0]?.errorCode === errors.NONE }
+  return { ...(await identityOf(client)), partitions }
 }
 
 export interface TopicCopyOptions {
@@ -86,14 +76,13 @@ export class TopicCopy {
   readonly #schemas = new Map<string, SchemaKey | CopyError>()
   /** The result of `claimOf` for each ID with which a possible long starts. */
   readonly #claims = new Map<string, (bytes: Uint8Array) => boolean>()
-  readonly #hashes = new KeyHashes()
-  /** The hash of the records that have been placed. */
-  #chosen: Partitioner | undefined
+  readonly #placement: KeyPlacement
   /** The latest move of a record with a key. */
   #move: Move | undefined
 
   constructor(options: TopicCopyOptions) {
     this.#options = options
+    this.#placement = new KeyPlacement(options.partitioner)
   }
 
   /** Whether `prepare` has been called for any record. */
@@ -101,32 +90,25 @@ export class TopicCopy {
     return this.#target !== undefined
   }
 
-  /** The best hash for the keys that have moved so far. */
-  get partitioner(): Partitioner | undefined {
-    return this.#options.partitioner ?? this.#hashes.fitting[0]
-  }
-
-  /** Whether more records could change `partitioner`. One partition fits every hash. */
   get awaitsEvidence(): boolean {
-    return this.#hashes.fitting.length > 1 && this.#move?.sourcePartitions !== 1
+    return this.#placement.awaitsEvidence
   }
 
   /** Returns the partition of a key that moves. The first call settles the hash. */
   place(key: Uint8Array): number {
     const { sourcePartitions, partitions } = this.#move!
-    if (this.#chosen === undefined) {
-      this.#chosen = this.partitioner
-      const { topic, onMove } = this.#options
+    if (this.#placement.settled === undefined) {
+      const { topic, onMove, partitionerOption } = this.#options
       const reason =
         sourcePartitions === partitions
           ? 'The keys get another schema ID'
           : `The source and ${topic} have ${sourcePartitions} and ${partitions} partitions`
       onMove?.(
-        `${reason}, so records are partitioned by key with ${this.#chosen}. To choose the hash, ` +
-          `use ${this.#options.partitionerOption}.`,
+        `${reason}, so records are partitioned by key with ${this.#placement.hashFor(partitions)}. ` +
+          `To choose the hash, use ${partitionerOption}.`,
       )
     }
-    return partitionOfKey(key, partitions, this.#chosen)
+    return this.#placement.place(key, partitions)
   }
 
   /** Makes the lookups for `convert`. Returns undefined if the record needs none. */
@@ -230,7 +212,8 @@ export class TopicCopy {
   #keepsIds({ source }: CopiedRecord): boolean {
     const target = this.#target
     if (this.#options.isRaw || target === undefined || isError(target)) return true
-    return target.cluster !== null && source!.cluster === target.cluster
+    const { cluster, registry = target.registry } = source!
+    return target.cluster !== null && cluster === target.cluster && registry === target.registry
   }
 
   /** Throws CopyError unless the part's schema ID, if it has one, is right or can be replaced. */
@@ -244,7 +227,9 @@ export class TopicCopy {
       throw new CopyError(`${problem} ${registryAdvice} ${RAW_ADVICE}`)
     }
     const name = this.#claimNameOf(record, part)
-    const isClaimed = name ? this.#claims.get(name)!(record[part].bytes!) : target.hasRegistry
+    const isClaimed = name
+      ? this.#claims.get(name)!(record[part].bytes!)
+      : target.registry !== undefined
     if (!this.#unnamed.isIn(record, part, isClaimed)) return
     const problem =
       name === undefined && idOfLong(record, part) !== undefined
@@ -294,26 +279,14 @@ export class TopicCopy {
     const move = { sourcePartitions: source!.partitions, partitions, key: changeOf(record, key) }
     const kept = partitionOfCopy(partition, move)
     if (kept !== null) return kept
+    if (partitions === 1) return 0
     this.#move = move
-    if (this.#options.partitioner !== undefined) return this.place(key!)
     const { bytes, isDecoded } = record.key
-    this.#hashes.add(
-      isDecoded ? keyInSource(key!, sourceKeyIdOf(record)) : bytes!,
-      partition,
-      move.sourcePartitions,
-    )
-    const { fitting } = this.#hashes
-    if (fitting.length === 0) {
-      throw new HashError(
-        `${NO_HASH_FITS}. Use ${this.#options.partitionerOption} to name the hash that your producers use.`,
-      )
-    }
-    if (this.#chosen === undefined) return fitting.length === 1 ? this.place(key!) : undefined
-    if (fitting.includes(this.#chosen)) return this.place(key!)
-    throw new HashError(
-      `The key shows that the source uses ${fitting[0]}, but the earlier keys also fit ${this.#chosen} ` +
-        `and were partitioned with it. Copy into an empty topic with ${this.#options.partitionerOption} ${fitting[0]}.`,
-    )
+    const original = isDecoded ? keyInSource(key!, sourceKeyIdOf(record)) : bytes!
+    this.#placement.add(original, partition, move.sourcePartitions)
+    const problem = this.#placement.problem(partitions, this.#options.partitionerOption)
+    if (problem !== undefined) throw new HashError(problem)
+    return this.#placement.isOpen ? undefined : this.place(key!)
   }
 }
 

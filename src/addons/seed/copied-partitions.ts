@@ -10,7 +10,7 @@ import type { Client } from '../../client/client.ts'
 import { type Partitioner, partitionOfKey } from '../../client/partitioner.ts'
 import { TimeMerge } from '../../client/readers/time-merge.ts'
 import { keyInSource, type Move, partitionOfCopy } from '../record-files/copies.ts'
-import { KeyHashes, NO_HASH_FITS } from '../record-files/key-hashes.ts'
+import { KeyPlacement, NO_HASH_FITS } from '../record-files/key-placement.ts'
 import { schemaKeyOf } from '../registry/serde/wire.ts'
 import { splitByPartition } from './partitioning.ts'
 import type { Seed, SeedOffsets, SeedRecord, SeedTopic } from './seed.ts'
@@ -50,7 +50,8 @@ export async function placeCopiesIn(client: Client, seed: Seed): Promise<Seed> {
 
 /**
  * Returns the seed with the records and offsets that fit the partition counts after seeding. Throws
- * StartFailure if a group could not resume at the same records, or if no hash fits the keys.
+ * StartFailure if no hash fits the keys, or if another partition count would make a group repeat
+ * records. A new schema ID may do that, because the user cannot avoid it. The export warns of it.
  */
 export function placeCopies(seed: Seed, existing?: ReadonlyMap<string, ExistingTopic>): Seed {
   const byTopic = Map.groupBy(seed.offsets, ({ topic }) => topic.name)
@@ -73,10 +74,10 @@ export function placeCopies(seed: Seed, existing?: ReadonlyMap<string, ExistingT
     const result = movedTopic({ ...topic, partitioner }, count, offsets)
     for (const each of offsets) {
       const followed = result.positions.get(each.group)
+      const isRefused = isResized && followed?.repeats === true
       // A topic that keeps its own records must not fail the seed.
-      if (followed === 'conflict' && !isUsed) throw conflict(topic.name, each.group)
-      const position =
-        followed === 'conflict' ? new Map<number, number>() : (followed ?? each.position)
+      if (isRefused && !isUsed) throw conflict(topic.name, each.group)
+      const position = isRefused ? new Map<number, number>() : (followed?.offsets ?? each.position)
       placed.set(each, { group: each.group, topic: result.topic, position })
     }
     return result.topic
@@ -86,16 +87,17 @@ export function placeCopies(seed: Seed, existing?: ReadonlyMap<string, ExistingT
 
 /** Returns the hash that explains where the keys that move were in their source, if any does. */
 function provenHash(records: readonly SeedRecord[], count: number): Partitioner | undefined {
-  const hashes = new KeyHashes()
+  const placement = new KeyPlacement()
   for (const record of records) {
     const { key, keySchema, origin, partition } = record
     if (partition === null || partitionOf(record, count) !== null) continue
     const { keyId, partitions } = origin!
-    if (keySchema === undefined) hashes.add(key!, partition, partitions)
+    if (keySchema === undefined) placement.add(key!, partition, partitions)
     // Without its ID, the bytes that an encoded key had in the source are unknown.
-    else if (typeof keyId === 'number') hashes.add(keyInSource(key!, keyId), partition, partitions)
+    else if (typeof keyId === 'number')
+      placement.add(keyInSource(key!, keyId), partition, partitions)
   }
-  return hashes.fitting[0]
+  return placement.hashFor(count)
 }
 
 /** Returns null if the record's key decides. */
@@ -172,26 +174,28 @@ function hasRead(offsets: Offsets, { partition, offset }: Original): boolean {
   return offset < (offsets.get(partition) ?? 0)
 }
 
-/** It is a conflict if a record that the group has read follows one that it has not read. */
+/** A group resumes at its first unread record, and `repeats` those after it that it has read. */
 function followedOffsets(
   old: Offsets,
   parts: ReadonlyMap<number, readonly Original[]>,
   count: number,
-): Offsets | 'conflict' {
+): { readonly offsets: Offsets; readonly repeats: boolean } {
   const offsets = new Map<number, number>()
+  let repeats = false
   for (let partition = 0; partition < count; partition++) {
     const originals = parts.get(partition) ?? []
-    const end = originals.findLastIndex((each) => hasRead(old, each)) + 1
-    if (originals.some((each, offset) => offset < end && !hasRead(old, each))) return 'conflict'
-    offsets.set(partition, end)
+    const unread = originals.findIndex((each) => !hasRead(old, each))
+    const offset = unread < 0 ? originals.length : unread
+    repeats ||= originals.findLastIndex((each) => hasRead(old, each)) > offset
+    offsets.set(partition, offset)
   }
-  return offsets
+  return { offsets, repeats }
 }
 
 function conflict(topic: string, group: string): StartFailure {
   return new StartFailure(
     `Cannot seed the offsets of group ${group} for topic ${topic}. The records move to other ` +
-      "partitions, because the partition count or the keys' schema ID differs from the source. " +
+      'partitions, because the partition count differs from the source. ' +
       'This group and another have each read records that the other has not, so one of them would ' +
       `skip or repeat records. In seed.yaml, set the offsets of ${group} to earliest or latest.`,
   )

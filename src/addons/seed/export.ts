@@ -9,13 +9,14 @@ import { hasCode, KafkaError } from '../../client/errors.ts'
 import { committedOffsets, type GroupOffsets } from '../../client/admin/group-offsets.ts'
 import type { DescribedConfigs } from '../../client/admin/configs.ts'
 import type { RangeReader } from '../../client/readers/range-reader.ts'
-import { KeyHashes } from '../record-files/key-hashes.ts'
+import { KeyPlacement, NO_HASH_FITS } from '../record-files/key-placement.ts'
 import { finishAll, topicBatches } from '../../client/admin/topic-batches.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { validateTopicConfig } from '../../config/topic.ts'
 import type { RegistryClient } from '../registry/serde/index.ts'
 import { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
+import { schemaHeader, schemaKeyOf } from '../registry/serde/wire.ts'
 import { listGroups } from '../../client/admin/groups.ts'
 import { exportAcls } from './export-acls.ts'
 import { type AppendToFile, ExportedFiles } from './export-files.ts'
@@ -71,10 +72,10 @@ export async function exportSeed(client: Client, options: ExportOptions): Promis
       if (!hasSubject[part]) withoutSubject.push([name, part])
     }
     const positions = ranges.map((range) => positionsIn(range, committed))
-    const partitioners = new KeyHashes()
-    const topic = { name, config, ranges, reader, hasSubject, positions, partitioners }
+    const placement = new KeyPlacement()
+    const topic = { name, config, ranges, reader, hasSubject, positions, placement }
     const records = await writeRecords(topic, { ...options, client, files, schemas })
-    const [partitioner = 'murmur2'] = partitioners.fitting
+    const partitioner = placement.hashFor(ranges.length) ?? 'murmur2'
     const source = { ...(cluster !== null && { cluster }), partitions: ranges.length }
     topics.set(name, {
       partitions: ranges.length,
@@ -149,7 +150,7 @@ interface SourceTopic {
   readonly hasSubject: Readonly<Record<'key' | 'value', boolean>>
   /** The groups' positions in each partition. */
   readonly positions: readonly (readonly GroupPosition[])[]
-  readonly partitioners: KeyHashes
+  readonly placement: KeyPlacement
 }
 
 interface RunningExport extends Pick<ExportOptions, 'warn' | 'isRaw'> {
@@ -158,11 +159,12 @@ interface RunningExport extends Pick<ExportOptions, 'warn' | 'isRaw'> {
   readonly schemas: SchemaExport | undefined
 }
 
-/** Returns the number of records. Updates `config`, `positions` and `partitioners` to match them. */
+/** Returns the number of records. Updates `config`, `positions` and `placement` to match them. */
 async function writeRecords(
-  { name, config, ranges, reader, hasSubject, positions, partitioners }: SourceTopic,
+  source: SourceTopic,
   { client, files, schemas, warn, isRaw }: RunningExport,
 ): Promise<number> {
+  const { name, config, ranges, reader, hasSubject, positions, placement } = source
   const needsKey = String(config.get('cleanup.policy') ?? '').includes('compact')
   const raised = new Set<string>()
   const guesses: { key?: Promise<boolean>; value?: Promise<boolean> } = {}
@@ -171,6 +173,7 @@ async function writeRecords(
     (guesses[part] ??= guessLongs(name, part, readAll(), schemas!))
   let count = 0
   let keyless = 0
+  let hasKeyIds = false
   const undecoded = new SchemaEvidence(name)
   for (const range of ranges) {
     for await (const read of reader.read(range)) {
@@ -183,13 +186,17 @@ async function writeRecords(
       const topic = { name, hasSubject, undecoded }
       files.addLines(name, await recordLines(topic, records, schemas, hasLongs))
       advance(positions[range.partition]!, records)
-      for (const { key } of records)
-        if (key !== null) partitioners.add(key, range.partition, ranges.length)
+      for (const { key, headers } of records) {
+        if (key === null) continue
+        placement.add(key, range.partition, ranges.length)
+        hasKeyIds ||= hasSubject.key && schemaKeyOf(key, schemaHeader(headers, 'key')) !== undefined
+      }
       count += records.length
       keyless += read.length - records.length
     }
   }
   warnOfKeyless(name, keyless, warn)
+  if (hasKeyIds) warnOfMoves(source, warn)
   for (const key of raised) {
     warn(
       `Setting ${key}=${config.get(key)} for topic ${name} in the seed, because the topic would ` +
@@ -206,6 +213,41 @@ async function writeRecords(
           'to samsa export with --schema-registry URL. To keep the bytes of those records, run ' +
           'samsa export with --raw as well.',
   )
+}
+
+/** Keys move to other partitions if the seed's registry gives their schema another ID. */
+function warnOfMoves(
+  { name, ranges, positions, placement }: SourceTopic,
+  warn: ExportOptions['warn'],
+): void {
+  const moves = `The keys of ${name} move to other partitions if seeding changes their schema ID.`
+  if (placement.hashFor(ranges.length) === undefined) {
+    warn(
+      `${moves} ${NO_HASH_FITS}. So that the seed loads, set the topic's partitioner in ` +
+        `${MANIFEST} to the hash that your producers use.`,
+    )
+  }
+  const crossed = crossedGroups(positions.flat())
+  if (crossed.length === 0) return
+  warn(
+    `${moves} The groups ${crossed.join(', ')} may then read some records again, because they ` +
+      'lag in different partitions. They skip none.',
+  )
+}
+
+/** Returns the groups that are both ahead of another one and behind it. */
+function crossedGroups(positions: readonly GroupPosition[]): string[] {
+  const groups = Array.from(
+    Map.groupBy(positions, ({ group }) => group),
+    ([name, own]) => ({ name, offsets: new Map(own.map((one) => [one.partition, one.seeded])) }),
+  )
+  type Group = (typeof groups)[number]
+  const isAhead = (one: Group, other: Group): boolean =>
+    [...one.offsets].some(([partition, offset]) => offset > (other.offsets.get(partition) ?? 0))
+  return groups
+    .filter((one) => groups.some((other) => isAhead(one, other) && isAhead(other, one)))
+    .map(({ name }) => name)
+    .toSorted()
 }
 
 function sortedByKey<Value>(map: ReadonlyMap<string, Value>): Map<string, Value> {

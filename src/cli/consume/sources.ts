@@ -31,8 +31,7 @@ export class Sources {
     const topic = await this.#topic(name, records)
     // The formats take a while to load, and most topics do not need them.
     const hasIds = (record: ConsumedRecord) => PARTS.some((part) => schemaKeyIn(record, part))
-    if (this.#registryUrl !== undefined && topic.schemas === undefined && records.some(hasIds))
-      topic.schemas = await this.#open(name)
+    if (topic.schemas === undefined && records.some(hasIds)) topic.schemas = await this.#open(name)
     return topic.schemas?.of(topic.source, records) ?? records.map(() => topic.source)
   }
 
@@ -54,13 +53,17 @@ export class Sources {
   }
 
   async #open(topic: string): Promise<DumpSources> {
+    if (this.#registryUrl === undefined) return new DumpSources(this.#client, undefined)
     const context = this.#context
     const { formats, connect } = (await openSchemas(context, {
       'schema-registry': this.#registryUrl,
     }))!
     const records = new formats.SchemaRecords(connect!())
-    return new DumpSources(new formats.TopicFingerprints(records, topic), ({ message }) =>
-      context.error(`samsa: The dump will not name its schemas. ${printableLines(message)}\n`),
+    return new DumpSources(
+      this.#client,
+      new formats.TopicFingerprints(records, topic),
+      ({ message }) =>
+        context.error(`samsa: The dump will not name its schemas. ${printableLines(message)}\n`),
     )
   }
 }

@@ -31,6 +31,11 @@ export interface DumpSource {
   /** The topic's partition count. */
   readonly partitions: number
   /**
+   * The ID of the topic in which the cluster's registry keeps its schemas, if the record has a
+   * schema ID. It tells apart clusters that were given the same ID.
+   */
+  readonly registry?: string | undefined
+  /**
    * The fingerprint of the key's schema, or null if the key only seems to have a schema ID. It is
    * undefined if the key has no ID, or if that could not be looked up.
    */
@@ -262,16 +267,23 @@ export function parseRecordJson(text: string): ParsedRecord {
 /** Ignores unknown members, which a later release may add. */
 function parseSource({ source, topic }: Record<string, unknown>): DumpSource | undefined {
   if (source === undefined) return undefined
-  const { cluster = null, partitions, keySchema, valueSchema } = isObject(source) ? source : {}
+  const {
+    cluster = null,
+    partitions,
+    registry,
+    keySchema,
+    valueSchema,
+  } = isObject(source) ? source : {}
   const isCount = isInteger(partitions) && partitions > 0 && partitions <= MAX_PARTITION
   if (
     isCount &&
     isOptionalText(cluster) &&
+    (registry === undefined || typeof registry === 'string') &&
     isOptionalText(keySchema) &&
     isOptionalText(valueSchema)
   ) {
     const name = typeof topic === 'string' ? topic : undefined
-    return { cluster: cluster ?? null, partitions, keySchema, valueSchema, topic: name }
+    return { cluster: cluster ?? null, partitions, registry, keySchema, valueSchema, topic: name }
   }
   // The line is more likely other data, which has its own field of this name.
   throw new RecordJsonError(

@@ -262,7 +262,8 @@ test('a copy hashes keys again only if the partition count differs', async () =>
     keyed.map((one) => ({ ...one, partition: 1 })),
   )
   await bench.produce('direct', keyed)
-  for (const to of ['same', 'wide']) await bench.lines('copyRecords', { from: 't', to })
+  for (const to of ['same', 'wide'])
+    await bench.lines('copyRecords', { from: 't', to, partitioner: 'murmur2' })
   expect(await placesIn('same')).toEqual({ anna: 1, ben: 1, clara: 1, dan: 1 })
   expect(await placesIn('wide')).toEqual(await placesIn('direct'))
 })

@@ -457,3 +457,81 @@ test('a seed is refused if moved records leave a group without an exact offset',
   expect((await samsa('topics list')).out).not.toMatch(/^t\b/m)
   expect((await seed('earliest')).code).toBe(0)
 })
+
+test('an export whose keys get another ID loads, and its groups skip nothing', async () => {
+  const [source, target] = [await startCluster(), await startCluster()]
+  const { fs } = fakeContext()
+  await source.register('other-value', SCHEMAS.tipped.body)
+  const ids = { key: await source.register('orders-key', SCHEMAS.key.body) }
+  await source.samsa('topics create orders --partitions 3')
+  const keys = Array.from({ length: 60 }, (_, i) => serialized('key', i, ids).bytes)
+  await produce(
+    source.client,
+    'orders',
+    keys.map((key, i) => ({ key, value: Buffer.from(`${i}`) })),
+  )
+  for (const [partition, group] of ['billing', 'shipping'].entries()) {
+    await source.samsa(`groups reset ${group} --topic orders --to-latest`)
+    await source.samsa(`groups reset ${group} --topic orders:${partition} --shift-by -8`)
+  }
+  const { error } = await source.samsa(`export /seed --schema-registry ${source.url}`, '', { fs })
+  expect(error).toMatch(/groups\s+billing,\s+shipping\s+may/)
+  const seeded = await target.samsa(`seed /seed --schema-registry ${target.url}`, '', { fs })
+  expect(seeded.code, seeded.error).toBe(0)
+  const unread = async ({ client, records }: Cluster, group: string) => {
+    const offsets = (await committedOffsets(client, group)).get('orders')!
+    const rest = (await records('orders')).filter(
+      (one) => one.offset >= offsets.get(one.partition)!,
+    )
+    return rest.map(({ value }) => String(value))
+  }
+  for (const group of ['billing', 'shipping']) {
+    const after = await unread(target, group)
+    expect(after).toEqual(expect.arrayContaining(await unread(source, group)))
+    expect(after.length).toBeLessThanOrEqual(16)
+  }
+})
+
+test('an export says that its seed needs a hash for keys with a schema', async () => {
+  const { samsa, register, client, url } = await startCluster()
+  const ids = { key: await register('orders-key', SCHEMAS.key.body) }
+  await samsa('topics create orders --partitions 3')
+  const keys = Array.from({ length: 20 }, (_, i) => serialized('key', i, ids).bytes)
+  await produce(
+    client,
+    'orders',
+    keys.map((key) => ({ key, value: null, partition: 0 })),
+  )
+  const { error } = await samsa(`export /seed --schema-registry ${url}`)
+  expect(error).toMatch(/None\s+of\s+the\s+hashes[^]*partitioner/)
+})
+
+describe.each(['consume', 'console'])('a dump by %s', (writer) => {
+  test.each(['pipe', 'file', 'import'])(
+    'is foreign to a %s with only its cluster ID',
+    async (way) => {
+      const [source, twin] = [await startCluster(), await startCluster()]
+      await source.register('orders-value', SCHEMAS.pay.body)
+      await source.samsa('topics create orders')
+      await produce(source.client, 'orders', [
+        { key: null, value: serialized('pay', 7, { pay: 1 }).bytes },
+      ])
+      const dump =
+        writer === 'consume'
+          ? await dumpOf(source, { dump: 'unnamed' } as Plan)
+          : await download(source.console(false), 'orders')
+      const copyInto = async (cluster: Cluster): Promise<string> => {
+        const { clusterId } = await cluster.client.metadata([])
+        const text = dump.replace(/"cluster":"[^"]*"/, `"cluster":"${clusterId}"`)
+        await cluster.samsa('topics create copy')
+        if (way === 'import')
+          return importFile(cluster.console(false), 'copy', text).then(() => '', String)
+        return (await cluster.samsa('produce copy --json', text, { isFile: way === 'file' })).error
+      }
+      expect(await copyInto(twin)).toContain('seems to have a schema ID')
+      expect(await twin.records('copy')).toEqual([])
+      await copyInto(source)
+      expect(await source.records('copy')).toHaveLength(1)
+    },
+  )
+})

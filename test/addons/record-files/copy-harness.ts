@@ -17,7 +17,12 @@ import {
 import { searchInCurrentThread } from '../../../src/addons/console/start-search.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
 import type { CommandContext } from '../../../src/cli/shared/context.ts'
-import { Client, consume, type ConsumedRecord } from '../../../src/client/index.ts'
+import {
+  Client,
+  consume,
+  type ConsumedRecord,
+  type Partitioner,
+} from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
@@ -107,12 +112,18 @@ export async function download(session: ClusterSession, topic: string): Promise<
 }
 
 /** Imports a file as the dialog does by default. Rejects if the file is refused. */
-export async function importFile(session: ClusterSession, topic: string, text: string) {
+export async function importFile(
+  session: ClusterSession,
+  topic: string,
+  text: string,
+  partitioner?: Partitioner,
+) {
   const { signal } = new AbortController()
   const source = {
     topic,
     file: new File([text], 'dump.jsonl'),
     form: {},
+    partitioner,
     parse: (request) => parseImport(session, request),
   }
   const summary = await summarizeFile(source, signal)

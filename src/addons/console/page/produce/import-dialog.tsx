@@ -1,10 +1,12 @@
 // The import dialog. It validates the file before writing anything, and then shows the progress.
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { ImportFormatError } from '../../../record-files/fields.ts'
+import type { Partitioner } from '../../../../client/partitioner.ts'
+import { ImportFormatError, UndeclaredHashError } from '../../../record-files/fields.ts'
 import type { RecordForm } from '../../../record-files/form.ts'
 import type { RecordDraft, TopicInfo } from '../../contract.ts'
 import { callApi } from '../api-client.ts'
 import { Dialog, Failure, useAction } from '../components/dialog.tsx'
+import { HashField } from '../components/hash-field.tsx'
 import { count, humanizeSetting, plural, time } from '../format.ts'
 import { useSessionState, usePolled } from '../hooks.ts'
 import { FormatField, SuggestedOptions } from './import-format.tsx'
@@ -30,6 +32,7 @@ interface Choice {
   readonly file: File | undefined
   readonly form: RecordForm
   readonly keepsPartitions: boolean | undefined
+  readonly partitioner: Partitioner | undefined
   readonly isRetimed: boolean
   /** Incremented whenever the file must be read again. */
   readonly reloadCount: number
@@ -45,6 +48,7 @@ const NO_CHOICE: Choice = {
   file: undefined,
   form: {},
   keepsPartitions: undefined,
+  partitioner: undefined,
   isRetimed: false,
   reloadCount: 0,
 }
@@ -54,7 +58,9 @@ export function ImportDialog({ topic: { name: topic, id }, onImported, onClose }
   const { file, form } = choice
   const setForm = (changed: RecordForm) =>
     setChoice({ ...choice, form: changed, reloadCount: choice.reloadCount + 1 })
-  const { found, partitions, wrong, fixes, read } = useSummary(topic, choice, setForm)
+  const setHash = (partitioner: Partitioner | undefined) =>
+    setChoice({ ...choice, partitioner, reloadCount: choice.reloadCount + 1 })
+  const { found, partitions, wrong, fixes, needsHash, read } = useSummary(topic, choice, setForm)
   // Progress is stored so that the user can close the dialog, change a topic setting and resume the
   // import.
   const [last, setLast] = useSessionState<LastImport | null>(`last import ${topic} ${id}`, null)
@@ -77,6 +83,9 @@ export function ImportDialog({ topic: { name: topic, id }, onImported, onClose }
   return (
     <Dialog title={`Import into ${topic}`} onClose={onClose} isWide>
       <ImportFields choice={choice} found={found} isBusy={isBusy} set={setChoice} />
+      {needsHash || found?.isCopy || choice.partitioner ? (
+        <HashField value={choice.partitioner} isBusy={isBusy} set={setHash} />
+      ) : null}
       {found === undefined ? null : (
         <OldTimestampsWarning {...{ topic, found, choice, isBusy }} set={setChoice} />
       )}
@@ -110,8 +119,10 @@ function progressOf(
   return isDeleted || restOf(found, progress) === 0 ? undefined : progress
 }
 
-function sourceOf(topic: string, { file, form }: Choice, signal?: AbortSignal): ImportSource {
-  return { topic, file: file!, form, parse: (request) => callApi('parseImport', request, signal) }
+function sourceOf(topic: string, choice: Choice, signal?: AbortSignal): ImportSource {
+  const { file, form, partitioner } = choice
+  const parse: ImportSource['parse'] = (request) => callApi('parseImport', request, signal)
+  return { topic, file: file!, form, partitioner, parse }
 }
 
 /** Validates the chosen file. Selects the format values for JSON that has no "value" field. */
@@ -128,13 +139,14 @@ function useSummary(topic: string, choice: Choice, setForm: (form: RecordForm) =
       const { message, fix, otherFix, problem } = failure
       const fixes = [fix, otherFix].filter((each) => each !== undefined)
       const isPlainJson = fix?.format === 'values' && problem !== 'unknown-field'
-      if (!isPlainJson || choice.form.format !== undefined) return { wrong: message, fixes }
+      if (!isPlainJson || choice.form.format !== undefined)
+        return { wrong: message, fixes, needsHash: failure instanceof UndeclaredHashError }
       setForm({ ...choice.form, ...fix })
       return undefined
     }
   })
-  const { found, partitions = [], wrong = error, fixes = [] } = response ?? {}
-  return { found, partitions, wrong, fixes, read }
+  const { found, partitions = [], wrong = error, fixes = [], needsHash = false } = response ?? {}
+  return { found, partitions, wrong, fixes, needsHash, read }
 }
 
 function restOf({ total }: FileSummary, progress: Progress | undefined): number {
@@ -195,6 +207,7 @@ function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
               ...choice,
               file: currentTarget.files?.[0],
               form: choice.file === undefined ? choice.form : {},
+              partitioner: undefined,
               isRetimed: false,
               reloadCount,
             })

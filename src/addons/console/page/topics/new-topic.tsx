@@ -1,11 +1,13 @@
 // The dialog for creating a topic, either with the cluster's defaults or as a clone of another
 // topic.
 import { useState } from 'preact/hooks'
+import type { Partitioner } from '../../../../client/partitioner.ts'
 import { Term } from '../../../ui/term.tsx'
 import type { TopicInfo } from '../../contract.ts'
 import { navigate, pathTo } from '../routing.ts'
 import { callApi, listen } from '../api-client.ts'
 import { Dialog, Failure, useAction } from '../components/dialog.tsx'
+import { HashField } from '../components/hash-field.tsx'
 import { plural } from '../format.ts'
 import { type SettingPair, SettingRows } from './setting-rows.tsx'
 
@@ -33,6 +35,7 @@ interface Form {
   /** All settings except cleanup.policy and retention.ms, which have their own fields. */
   readonly others: readonly SettingPair[]
   readonly withRecords: boolean
+  readonly hash: Partitioner | undefined
 }
 
 function initialForm(like: TopicInfo | undefined): Form {
@@ -46,11 +49,12 @@ function initialForm(like: TopicInfo | undefined): Form {
       ([name]) => name !== 'cleanup.policy' && name !== 'retention.ms',
     ),
     withRecords: false,
+    hash: undefined,
   }
 }
 
 async function create(
-  { name, partitions, replicas, policy, retention, others, withRecords }: Form,
+  { name, partitions, replicas, policy, retention, others, withRecords, hash }: Form,
   like: TopicInfo | undefined,
   copied: (count: number) => void,
 ): Promise<void> {
@@ -61,14 +65,18 @@ async function create(
   ].filter(([key, value]) => key !== '' || value !== '')
   const twice = set.find(([key], at) => set.findIndex(([other]) => other === key) < at)
   if (twice !== undefined) throw new Error(`${twice[0]} is set twice. Remove one of the settings.`)
+  const count = partitions === '' ? null : Number(partitions)
+  const from = withRecords ? like?.name : undefined
+  // If no hash fits the keys, the user must choose one before the topic exists.
+  const partitioner = from && (hash ?? (await callApi('copyHash', { from, partitions: count })))
   await callApi('createTopic', {
     topic: name,
-    partitions: partitions === '' ? null : Number(partitions),
+    partitions: count,
     replicas: replicas === '' ? null : Number(replicas),
     settings: Object.fromEntries(set),
   })
-  if (like === undefined || !withRecords) return
-  const request = { from: like.name, to: name }
+  if (from === undefined) return
+  const request = { from, to: name, partitioner: partitioner || undefined }
   await listen('copyRecords', request, new AbortController().signal, (line) => copied(line.copied))
 }
 
@@ -117,16 +125,7 @@ export function NewTopicDialog({ like, onClose }: NewTopicProps) {
         </div>
         <RetentionFields form={form} set={set} />
         <SettingRows rows={form.others} set={(others) => set({ others })} />
-        {like === undefined ? null : (
-          <label class="check">
-            <input
-              type="checkbox"
-              checked={form.withRecords}
-              onChange={() => set({ withRecords: !form.withRecords })}
-            />
-            Also copy the records (by key, if the partition count differs)
-          </label>
-        )}
+        {like === undefined ? null : <CopyFields {...{ like, form, isBusy, set }} />}
         <Failure error={error} />
         <footer>
           {copied > 0 ? <span class="faint">{plural(copied, 'record')} copied</span> : null}
@@ -145,6 +144,30 @@ export function NewTopicDialog({ like, onClose }: NewTopicProps) {
 interface RetentionFieldsProps {
   readonly form: Form
   readonly set: (changes: Partial<Form>) => void
+}
+
+interface CopyFieldsProps extends RetentionFieldsProps {
+  readonly like: TopicInfo
+  readonly isBusy: boolean
+}
+
+function CopyFields({ like, form, isBusy, set }: CopyFieldsProps) {
+  const needsHash = ![1, like.partitions.length].includes(Number(form.partitions))
+  return (
+    <>
+      <label class="check">
+        <input
+          type="checkbox"
+          checked={form.withRecords}
+          onChange={() => set({ withRecords: !form.withRecords })}
+        />
+        Also copy the records (by key, if the partition count differs)
+      </label>
+      {form.withRecords && needsHash ? (
+        <HashField value={form.hash} isBusy={isBusy} set={(hash) => set({ hash })} />
+      ) : null}
+    </>
+  )
 }
 
 function RetentionFields({ form: { policy, retention }, set }: RetentionFieldsProps) {
