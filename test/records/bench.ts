@@ -25,6 +25,7 @@ interface CommandInput {
   readonly file?: string
   /** The files of the folder /seed. */
   readonly seed?: Readonly<Record<string, string>>
+  readonly isOutputTerminal?: boolean
 }
 
 const TYPES = { avsc: 'AVRO', proto: 'PROTOBUF', json: 'JSON' }
@@ -79,7 +80,7 @@ export async function startBench() {
       return { ...shape, topic }
     },
     /** Runs a command as under `samsa run`, so that it knows the registry. */
-    async samsa(words: string[], { pipe = '', file, seed = {} }: CommandInput = {}) {
+    async samsa(words: string[], { pipe = '', file, seed = {}, ...more }: CommandInput = {}) {
       async function* input() {
         yield Buffer.from(file ?? pipe)
       }
@@ -91,10 +92,11 @@ export async function startBench() {
           SAMSA_RUN_SCHEMA_REGISTRY_URL: kafka.schemaRegistryUrl,
         },
         input,
+        ...more,
         ...(file !== undefined && { inputFile: input }),
       })
       for (const [name, text] of Object.entries(seed)) context.addFile(`/seed/${name}`, text)
-      return { code: await runCommand(context, words), ...context.printed }
+      return { code: await runCommand(context, words), ...context.printed, fs: context.fs }
     },
     async records(topic: string): Promise<ConsumedRecord[]> {
       const found: ConsumedRecord[] = []

@@ -10,9 +10,9 @@ import {
 } from '../../../protocol/state/coordinator-content.ts'
 import type { CoordinatorRecords } from '../../../protocol/state/coordinator-record.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
-import { json } from '../../client/records/record-json.ts'
+import { type DecodedField, json } from '../../client/records/record-json.ts'
 import { type Part, PARTS } from '../registry/serde/schema-choice.ts'
-import { formatLabel, type RecordToDecode } from '../registry/serde/topic-decoder.ts'
+import { fieldOf, formatLabel, type RecordToDecode } from '../registry/serde/topic-decoder.ts'
 import { mayBeLong, schemaKeyIn, TopicDecoder } from '../registry/serde/topic-decoder.ts'
 import type { SchemaKey } from '../registry/serde/wire.ts'
 import type { Decoded, Decoders } from './contract.ts'
@@ -67,6 +67,21 @@ export class RecordDecoder {
     return byPart((part) => this.#decodePart(part, parts))
   }
 
+  /** Whether something other than the registry decodes the keys or the values. */
+  get hasCodec(): boolean {
+    return (this.#codecs.key ?? this.#codecs.value ?? this.#table) !== undefined
+  }
+
+  /** Decodes a part for a line of JSON. The result of a codec becomes a string. */
+  field(part: Part, parts: RecordToDecode): DecodedField | undefined {
+    if (this.#codecs[part] ?? this.#table) {
+      const decoded = this.#decodePart(part, parts)
+      return decoded && 'text' in decoded ? { json: JSON.stringify(decoded.text) } : undefined
+    }
+    const found = this.#isEnabled ? this.#byId()?.decodeKnown(part, parts, true) : undefined
+    return found && 'json' in found ? fieldOf(found) : undefined
+  }
+
   /**
    * Returns a lazy decoder for the cursor's current record. Each part is decoded on first access.
    */
@@ -82,7 +97,7 @@ export class RecordDecoder {
    * original buffer may be reused in the meantime. Returns undefined if no record needs decoding.
    */
   prepare(records: Uint8Array, count: number): Promise<Uint8Array> | undefined {
-    let isDecoded = (this.#codecs.key ?? this.#codecs.value ?? this.#table) !== undefined
+    let isDecoded = this.hasCodec
     const decoder = this.#isEnabled && this.#table === undefined ? this.#byId() : undefined
     if (decoder !== undefined) {
       const hasHeaders = bufferOf(records).includes(IN_HEADER_NAMES)

@@ -21,7 +21,7 @@ export const NO_REGISTRY =
   'No schema registry is configured. Start the console with --schema-registry URL.'
 
 /** A codec that needs no registry. */
-export interface Codec extends RecordCodec {
+export interface Codec extends Pick<RecordCodec, 'decode' | 'encode'> {
   /** The display name, such as "64-bit integer" or "Protobuf shop.Order". */
   readonly format: string
   /** True if `decode` returns JSON, and false if it returns plain text. */

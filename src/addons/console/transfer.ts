@@ -1,30 +1,10 @@
-// Formats records for export, either as JSON in the format of `samsa consume --json` or as CSV.
-// Importing the result (import.ts) restores the same bytes.
+// Formats records for export as CSV. Importing the result (import.ts) restores the same bytes.
 import { BASE64, FORMULA } from '../record-files/content.ts'
 import type { Content, FullRecord } from './contract.ts'
 
 export type TransferFormat = 'jsonl' | 'csv'
 
 export const CSV_HEAD = 'partition,offset,timestamp,key,value,headers'
-
-/** `origin` has the fields `topic` and `source`. */
-export function jsonLineOf(
-  record: FullRecord,
-  origin?: { readonly topic: string; readonly source: object },
-): string {
-  const { partition, offset, timestamp, key, value, headers } = record
-  const shown = {
-    topic: origin?.topic,
-    partition,
-    offset,
-    timestamp,
-    key: plainOf(key),
-    value: plainOf(value),
-    headers: headers.map(([name, content]) => [name, plainOf(content)]),
-    source: origin?.source,
-  }
-  return JSON.stringify(shown)
-}
 
 function plainOf(content: Content): string | { base64: string } | null {
   if (content === null) return null

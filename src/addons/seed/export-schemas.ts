@@ -2,7 +2,6 @@
 // from 1 without gaps, as they are after seeding.
 import type { Schema } from '../registry/formats/format.ts'
 import type {
-  RecordWriter,
   RegistryClient,
   RegistryError,
   SchemaRecords,
@@ -32,13 +31,11 @@ export class SchemaExport {
   readonly #seedVersions = new Map<string, number>()
   /** The highest version in the seed that a record or a reference uses, for each subject. */
   readonly #lastUsed = new Map<string, number>()
-  /** Whether the JSON that was decoded last lacks a part of its record. */
-  #isLossy = false
 
   private constructor(registry: RegistryClient, formats: Formats, warn: (text: string) => void) {
     this.#registry = registry
     this.#formats = formats
-    this.#records = new formats.SchemaRecords(registry, { onLoss: () => (this.#isLossy = true) })
+    this.#records = new formats.SchemaRecords(registry, { keepsNumbers: true })
     this.warn = warn
   }
 
@@ -77,19 +74,16 @@ export class SchemaExport {
     const key = schemaKeyOf(bytes, header)!
     if (this.#unknownIds.has(`${key} ${subject}`)) return undefined
     const { InvalidRecord, InvalidSchema, RegistryError } = this.#formats
-    this.#isLossy = false
     try {
-      const { id, type, name, json } = (await this.#records.decode(bytes, header, subject))!
+      const registered = await this.#registry.schema(key, subject)
+      const decoded = this.#records.decodeChecked(registered, bytes, header, isKey)
+      const { id, type, name, json, isFaithful } = decoded
       const selector = await this.#selectorOf(id, subject)
       if (selector === undefined) return undefined
       const message = type === 'PROTOBUF' ? name : undefined
-      const writer = this.#records.writer(await this.#registry.schema(key, subject), message)
-      const encoded = this.#isLossy ? undefined : encodedOrNothing(writer, json)
       // Seeding compares a key's new ID with this one, to see whether the key has the same hash.
       const keyId = isKey && header === undefined ? id : undefined
-      // A key must keep its bytes, because they are its identity.
-      if (encoded !== undefined && (keyId === undefined || encoded.equals(bytes)))
-        return { json, schema: { ...selector, message, id: keyId } }
+      if (isFaithful) return { json, schema: { ...selector, message, id: keyId } }
       return stillEncoded(bytes, header, { ...selector, id: keyId })
     } catch (error) {
       if (error instanceof RegistryError && error.status === 404)
@@ -221,15 +215,6 @@ function stillEncoded(
   const base64 = Buffer.concat(header ? [rest, bytes] : [rest]).toString('base64')
   const { id, ...selector } = named
   return { json: JSON.stringify({ base64 }), schema: { ...selector, encoded: true, id } }
-}
-
-function encodedOrNothing(writer: RecordWriter, json: string): Buffer | undefined {
-  try {
-    return writer.encode(json)
-  } catch (error) {
-    if ((error as Error).name !== 'InvalidRecord') throw error
-    return undefined
-  }
 }
 
 function textOf({ canonical }: Schema): string {

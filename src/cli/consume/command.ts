@@ -13,7 +13,7 @@ import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connecti
 import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { integerOption } from '../shared/option-values.ts'
 import { type ReaderOptions, recordReader } from '../shared/record-reader.ts'
-import { hasSchemaFile, READING_OPTIONS } from '../shared/record-schemas.ts'
+import { READING_OPTIONS } from '../shared/record-schemas.ts'
 import { stopSignalWithHint } from '../shared/signal-exit.ts'
 import { CONSUME_ALIASES } from './aliases.ts'
 import { FILTER_OPTIONS, parseFilter } from './filter.ts'
@@ -194,16 +194,11 @@ function formatOf({ json, format, 'key-separator': separator }: Options): Templa
   throw usageFailure(`Cannot use --format with --${json ? 'json' : 'key-separator'}.`)
 }
 
-/**
- * Without --schema-registry, the broker's own registry decodes the records. A dump, which is --json
- * into a pipe or a file, keeps the bytes, so that `samsa produce --json` can restore them.
- */
+/** Without --schema-registry, the broker's own registry decodes the records. */
 async function readerOptions(context: CommandContext, options: Options): Promise<ReaderOptions> {
   if (options['schema-registry'] !== undefined) return { ...options, keepsBytes: options.raw }
-  const isDump = options.json && !context.isOutputTerminal && !hasSchemaFile(options)
-  const keepsBytes = options.raw || isDump
   const url = await ownRegistryUrl(context, options)
-  return { ...options, 'schema-registry': url, isImplied: true, keepsBytes }
+  return { ...options, 'schema-registry': url, isImplied: true, keepsBytes: options.raw }
 }
 
 /**

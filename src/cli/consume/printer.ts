@@ -1,7 +1,9 @@
 // Prints the records of `samsa consume` as text or JSON, and counts them for --max.
 import { Writer } from '../../../protocol/wire/writer.ts'
+import { fieldsOfDump } from '../../addons/registry/serde/topic-decoder.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
-import { type DumpSource, writeRecordJson } from '../../client/records/record-json.ts'
+import type { DecodedFields, DumpSource } from '../../client/records/record-json.ts'
+import { writeRecordJson } from '../../client/records/record-json.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { RecordReader, ShownRecord } from '../shared/record-reader.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
@@ -27,6 +29,7 @@ export class Printer {
   readonly #options: PrinterOptions
   readonly #output = new Writer(OUTPUT_SLAB_BYTES)
   #isSilent = true
+  #hasExplainedBytes = false
 
   constructor(context: CommandContext, options: PrinterOptions) {
     this.left = options.max
@@ -84,11 +87,23 @@ export class Printer {
           key,
           value,
           headers,
-          decoded,
+          decoded: decoded && this.#fieldsOf(record, decoded, sources[i]),
           source: sources[i],
         })
       }
     }
     return out.takeBytes()
+  }
+
+  #fieldsOf(record: ShownRecord, decoded: DecodedFields, source?: DumpSource): DecodedFields {
+    const fields = fieldsOfDump(record, decoded, source)
+    if (this.#hasExplainedBytes || (fields.key === decoded.key && fields.value === decoded.value))
+      return fields
+    this.#hasExplainedBytes = true
+    this.#context.error(
+      'samsa: Some keys or values are printed as bytes, because JSON could change them.\n' +
+        'To read them decoded, pass -k tab instead of --json.\n',
+    )
+    return fields
   }
 }

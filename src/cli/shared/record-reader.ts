@@ -5,16 +5,17 @@ import type { RecordCodec } from '../../addons/registry/serde/index.ts'
 import { SchemaCache } from '../../addons/registry/serde/schema-cache.ts'
 import type { Part } from '../../addons/registry/serde/schema-choice.ts'
 import { isSchemaError } from '../../addons/registry/serde/schema-errors.ts'
-import { mayBeLong, schemaKeyIn, TopicDecoder } from '../../addons/registry/serde/topic-decoder.ts'
+import { fieldOf, mayBeLong, schemaKeyIn } from '../../addons/registry/serde/topic-decoder.ts'
+import { TopicDecoder } from '../../addons/registry/serde/topic-decoder.ts'
 import { schemaKeyOf } from '../../addons/registry/serde/wire.ts'
 import type { Client, ConsumedRecord } from '../../client/index.ts'
-import type { DecodedField } from '../../client/records/record-json.ts'
+import type { DecodedField, DecodedFields } from '../../client/records/record-json.ts'
 import { RecordView } from '../../client/records/record-view.ts'
 import type { CommandContext } from './context.ts'
 import { fileCodec, hasSchemaFile, openSchemas, type SchemaOptions } from './record-schemas.ts'
 
 export interface ShownRecord extends ConsumedRecord {
-  readonly decoded?: Readonly<Record<Part, DecodedField | undefined>>
+  readonly decoded?: DecodedFields
 }
 
 interface RecordFilter {
@@ -39,6 +40,8 @@ export interface ReaderOptions extends SchemaOptions {
   readonly isImplied?: boolean
   /** Whether the records are decoded only for the filter, and returned as they are stored. */
   readonly keepsBytes?: boolean
+  /** Whether the records are printed as JSON that `samsa produce --json` can read. */
+  readonly json?: boolean
 }
 
 const MAX_REPORTED_RECORDS = 10
@@ -101,7 +104,7 @@ async function openReader(
   })
 }
 
-interface Decoding extends Pick<ReaderOptions, 'isImplied' | 'keepsBytes'> {
+interface Decoding extends Pick<ReaderOptions, 'isImplied' | 'keepsBytes' | 'json'> {
   readonly cache: SchemaCache | undefined
   readonly files: Readonly<Record<Part, RecordCodec | undefined>>
   readonly filter: RecordFilter | undefined
@@ -124,7 +127,7 @@ class DecodingReader implements RecordReader {
   }
 
   async read(topic: string, batch: readonly ConsumedRecord[], max: number): Promise<ShownRecord[]> {
-    const { cache, files, filter, decodesKeys, keepsBytes } = this.#decoding
+    const { cache, files, filter, decodesKeys, keepsBytes, json = false } = this.#decoding
     const hasFile = (files.key ?? files.value) !== undefined
     cache?.checkTopic(topic, this.#client?.cachedTopic(topic)?.topicId)
     const decoder = cache && new TopicDecoder(cache.records, topic)
@@ -140,13 +143,19 @@ class DecodingReader implements RecordReader {
         continue
       }
       if (decoder?.hasMissing) await decoder.fetchMissing()
+      const isChecked = json && filter === undefined
       const decoded = {
-        key: decodesKeys ? this.#decode(decoder, record, 'key') : undefined,
-        value: this.#decode(decoder, record, 'value'),
+        key: decodesKeys ? this.#decode(decoder, record, 'key', isChecked) : undefined,
+        value: this.#decode(decoder, record, 'value', isChecked),
       }
       const whole = Object.assign(record, { decoded })
       if (filter?.matches(whole) === false) continue
       if (keepsBytes) whole.decoded = { key: undefined, value: undefined }
+      else if (json && !isChecked) {
+        // The filter needed numbers, where the output may have strings.
+        decoded.key &&= this.#decode(decoder, record, 'key', true)
+        decoded.value &&= this.#decode(decoder, record, 'value', true)
+      }
       shown.push(whole)
     }
     return shown
@@ -162,13 +171,13 @@ class DecodingReader implements RecordReader {
     decoder: TopicDecoder | undefined,
     record: ConsumedRecord,
     part: Part,
+    isChecked: boolean,
   ): DecodedField | undefined {
     const { files, isImplied } = this.#decoding
     const bytes = record[part]
     if (bytes === null) return undefined
-    const found = decoder?.decodeKnown(part, record)
-    if (found !== undefined && 'json' in found)
-      return { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }
+    const found = decoder?.decodeKnown(part, record, isChecked)
+    if (found !== undefined && 'json' in found) return fieldOf(found)
     const missed = found !== undefined && 'failure' in found ? found : undefined
     if (missed?.failure === 'unavailable') {
       const advice = isImplied ? ' To print the records without decoding them, pass --raw.' : ''
@@ -176,7 +185,8 @@ class DecodingReader implements RecordReader {
     }
     try {
       // The file applies after a failure too, because plain data can start like a schema ID.
-      if (files[part] !== undefined) return { json: files[part].decode(bytes) }
+      const json = isChecked ? files[part]?.decodeQuoted(bytes) : files[part]?.decode(bytes)
+      if (json !== undefined) return { json }
     } catch (error) {
       if (!isSchemaError(error)) throw error
       const mayNeedRegistry = decoder === undefined && schemaKeyIn(record, part) !== undefined

@@ -22,7 +22,11 @@ export interface DecodedField {
   readonly json: string
   /** Describes the schema. It is printed as `keySchema` or `valueSchema`. */
   readonly schema?: object
+  /** Whether that schema would encode `json` as the same data, if this has been checked. */
+  readonly isFaithful?: boolean | undefined
 }
+
+export type DecodedFields = Readonly<Record<'key' | 'value', DecodedField | undefined>>
 
 /** Where a record of a dump comes from. */
 export interface DumpSource {
@@ -54,7 +58,7 @@ export interface PrintableRecord {
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
   readonly headers: readonly RecordHeader[]
-  readonly decoded?: Readonly<Record<'key' | 'value', DecodedField | undefined>> | undefined
+  readonly decoded?: DecodedFields | undefined
   readonly source?: DumpSource | undefined
 }
 

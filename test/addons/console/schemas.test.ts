@@ -15,7 +15,6 @@ import { memoryStore, openRegistryPort, Registry } from '../../../src/addons/reg
 import { silentLogger } from '../../../base/logger.ts'
 import { requesterOf } from '../registry/harness.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
-import { CSV_HEAD, csvLineOf, jsonLineOf } from '../../../src/addons/console/transfer.ts'
 import type { Format } from '../../../src/addons/record-files/form.ts'
 import { deleteTopics } from '../../../src/client/admin/topics.ts'
 import { ConsoleHarness } from './console-harness.ts'
@@ -112,7 +111,7 @@ test('search and export use the decoded content', async () => {
     const wish = { ...ALL, format: 'jsonl', text: '740993', decoders: {}, isDecoded } as const
     return JSON.parse((await bench.run(exportRecords(bench.around, wish).next())).value).value
   }
-  expect(await exported(true)).toBe(LARGE_TEXT)
+  expect(await exported(true)).toEqual({ id: '9007199254740993', who: 'Zoë' })
   expect(await exported(false)).toEqual({ base64: hex(LARGE).toString('base64') })
 })
 
@@ -332,9 +331,8 @@ test("an import encodes JSON values with the topic's subject, and copies other v
   expect(await imported('t', 'values', `${json}\n{"id":"x"}`)).toMatch(
     /^Line 2: The value does not match.*Order.id/,
   )
-  const record = { partition: 0, offset: 0, timestamp: 1e12, key: null, headers: [] }
-  const exported = { ...record, value: { text: json } }
-  for (const text of [jsonLineOf(exported), `${CSV_HEAD}\n${csvLineOf(exported)}`])
+  const dump = JSON.stringify({ value: json, source: { cluster: null, partitions: 1 } })
+  for (const text of [dump, `value\nbase64:${btoa(json)}`])
     expect(await imported('t', 'records', text)).toEqual(Buffer.from(json))
   expect(await imported('t', 'lines', json)).toEqual(Buffer.from(json))
   await bench.create('plain', 1)

@@ -2,7 +2,9 @@ import * as fc from 'fast-check'
 import { beforeEach, expect, test } from 'vitest'
 import { recordsIn } from '../../../src/addons/console/page/produce/import-upload.ts'
 import { bytesOf } from '../../../src/addons/console/previews.ts'
-import { CSV_HEAD, csvLineOf, jsonLineOf } from '../../../src/addons/console/transfer.ts'
+import { CSV_HEAD, csvLineOf } from '../../../src/addons/console/transfer.ts'
+import { writeRecordJson } from '../../../src/client/records/record-json.ts'
+import { Writer } from '../../../protocol/wire/writer.ts'
 import { ConsoleHarness } from './console-harness.ts'
 import { sampleSize } from '../../support/sample.ts'
 
@@ -53,7 +55,10 @@ test('exported records are imported with the same bytes', async () => {
   await fc.assert(
     fc.property(fc.array(whole, { maxLength: 5 }), async (records) => {
       const drafts = bytesIn(records)
-      const json = records.map((record) => `${jsonLineOf(record)}\n`).join('')
+      const out = new Writer(1024)
+      for (const { headers, ...draft } of drafts)
+        writeRecordJson(out, { ...draft, headers: headers.map(([key, value]) => ({ key, value })) })
+      const json = out.takeBytes()
       expect(bytesIn(await read('x.jsonl', json))).toEqual(drafts)
       const csv = records.map((record) => `${csvLineOf(record)}\n`).join('')
       expect(bytesIn(await read('x.csv', `${CSV_HEAD}\n${csv}`))).toEqual(drafts)

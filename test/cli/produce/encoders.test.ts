@@ -79,7 +79,7 @@ test('text keys stay text beside a key subject, which encodes only objects and a
   }
 })
 
-test('a pipe and a filter get decoded records, and a dump or --raw the stored bytes', async () => {
+test('a pipe and a filter get decoded records, and --raw the stored bytes', async () => {
   const samsa = await setUp()
   await samsa('produce orders', '{"id":7}\n{"id":8}')
   const out = async (options: string) =>
@@ -88,7 +88,8 @@ test('a pipe and a filter get decoded records, and a dump or --raw the stored by
   expect(await out(' --filter value.id==7')).toBe('{"id":7}\n')
   expect(await out(' --filter value.id==7 --raw')).toBe(`${ENCODED}\n`)
   for (const options of [' --filter value.id==7', ' --max 1']) {
-    const line = JSON.parse(await out(` --json${options}`))
+    expect(JSON.parse(await out(` --json${options}`)).value).toEqual({ id: 7 })
+    const line = JSON.parse(await out(` --json --raw${options}`))
     expect([line.value, line.valueSchema]).toEqual([ENCODED, undefined])
   }
 })

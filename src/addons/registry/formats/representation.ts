@@ -1,4 +1,4 @@
-// The two kinds of values that the decoders can build: lossless `Json`, and the plain JavaScript
+// The kinds of values that the decoders can build: lossless `Json`, and the plain JavaScript
 // values that applications use.
 import { ExactDecimal } from '../../../../base/exact-decimal.ts'
 import { internedName } from './datum.ts'
@@ -8,7 +8,7 @@ import { floatJson, type Integer, integerJson, shortestFloat } from './numbers.t
 import { unknownFieldsOf, withUnknownFields } from './protobuf/unknown-fields.ts'
 import { type Plain, siteOf, storeAt } from './store-sites.ts'
 
-/** Builds numbers and objects. Strings, booleans, null and arrays are the same in both kinds. */
+/** Builds numbers and objects. Strings, booleans, null and arrays are the same in all kinds. */
 export interface Representation<Value = unknown> {
   integer(value: Integer): Value
   float(value: number, size: 4 | 8): Value
@@ -35,6 +35,26 @@ export const LOSSLESS: Representation<Json> = {
     create: () => new Map(),
     set: (record, i, value) => void (record as JsonObject).set(names[i]!, value),
   }),
+}
+
+/** Like LOSSLESS, but a number that a double would round is a string, which jq leaves intact. */
+export const QUOTED: Representation<Json> = {
+  ...LOSSLESS,
+  integer: (value) => (typeof value === 'bigint' ? String(value) : integerJson(value)),
+  json: (value) => withQuotes(value, hasRoundedNumber),
+}
+
+/** Whether a double would round one of the numbers. */
+export function hasRoundedNumber(json: Json): boolean {
+  if (Array.isArray(json) || json instanceof Map) return [...json.values()].some(hasRoundedNumber)
+  return json instanceof JsonNumber && typeof plainOf(json) !== 'number'
+}
+
+export function withQuotes(json: Json, isQuoted: (number: JsonNumber) => boolean): Json {
+  if (Array.isArray(json)) return json.map((item) => withQuotes(item, isQuoted))
+  if (json instanceof Map)
+    return new Map([...json].map(([name, member]) => [name, withQuotes(member, isQuoted)]))
+  return json instanceof JsonNumber && isQuoted(json) ? json.text : json
 }
 
 /**

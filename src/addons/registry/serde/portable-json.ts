@@ -2,8 +2,8 @@
 import { isExactDecimal } from '../../../../base/exact-decimal.ts'
 import { jsonOf } from '../formats/datum.ts'
 import { readJson } from '../formats/json-payload.ts'
-import { type Json, JsonNumber, jsonText } from '../formats/json.ts'
-import { PLAIN } from '../formats/representation.ts'
+import { jsonText } from '../formats/json.ts'
+import { plainOf, withQuotes } from '../formats/representation.ts'
 
 /** Serializes any value that the encoders accept, such as bigint or bytes. Throws InvalidRecord. */
 export function jsonTextOf(value: unknown, bytesMember: string): string {
@@ -12,11 +12,6 @@ export function jsonTextOf(value: unknown, bytesMember: string): string {
 
 /** Turns each decimal that a double would round into a string. Integers stay numbers. */
 export function quotePreciseDecimals(text: string): string {
-  return /[\d.]{16}/.test(text) ? jsonText(withQuotes(readJson(text))) : text
-}
-
-function withQuotes(json: Json): Json {
-  if (Array.isArray(json)) return json.map(withQuotes)
-  if (json instanceof Map) return new Map([...json].map(([name, one]) => [name, withQuotes(one)]))
-  return json instanceof JsonNumber && isExactDecimal(PLAIN.json(json)) ? json.text : json
+  if (!/[\d.]{16}/.test(text)) return text
+  return jsonText(withQuotes(readJson(text), (number) => isExactDecimal(plainOf(number))))
 }

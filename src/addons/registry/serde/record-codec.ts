@@ -15,15 +15,18 @@ import { type OtherFields, ProtobufEncoder } from '../formats/protobuf/encoder.t
 import { readDescriptorSet } from '../formats/protobuf/descriptor.ts'
 import { type MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container } from '../formats/protobuf/syntax.ts'
-import { LOSSLESS, type Representation } from '../formats/representation.ts'
+import { hasRoundedNumber, LOSSLESS, PLAIN, QUOTED } from '../formats/representation.ts'
+import type { Representation } from '../formats/representation.ts'
 import { quoted, truncateText } from '../formats/errors.ts'
 
 /**
- * Converts between payload bytes and JSON text. Both methods throw InvalidRecord. If the problem is
+ * Converts between payload bytes and JSON text. The methods throw InvalidRecord. If the problem is
  * in a field, the message names it.
  */
 export interface RecordCodec {
   decode(bytes: Uint8Array): string
+  /** Uses the QUOTED representation. Returns undefined if that would change a JSON document. */
+  decodeQuoted(bytes: Uint8Array): string | undefined
   encode(json: string): Buffer
 }
 
@@ -75,11 +78,25 @@ export function recordTypeOfFile({ type, bytes, message }: SchemaFile): RecordTy
 /** Returns a codec for records that have no schema ID prefix. Throws InvalidSchema. */
 export function codecOfFile(file: SchemaFile): RecordCodec {
   const type = recordTypeOfFile(file)
-  if (type.type !== 'PROTOBUF')
-    return textCodec(payloadEncoder(type, LOSSLESS), payloadDecoder(type, LOSSLESS))
-  const { model, message } = type
-  const decoder = new ProtobufDecoder(model, LOSSLESS)
-  return textCodec(messageEncoder(model, message), (bytes) => decoder.decode(message, bytes))
+  const decoderOf = (representation: Representation<Json>): PayloadDecoder<Json> => {
+    if (type.type !== 'PROTOBUF') return payloadDecoder(type, representation)
+    const decoder = new ProtobufDecoder(type.model, representation)
+    return (bytes) => decoder.decode(type.message, bytes)
+  }
+  const decode = decoderOf(LOSSLESS)
+  const decodeQuoted = decoderOf(QUOTED)
+  const encode =
+    type.type === 'PROTOBUF'
+      ? messageEncoder(type.model, type.message)
+      : payloadEncoder(type, LOSSLESS)
+  return {
+    decode: (bytes) => jsonText(decode(bytes)),
+    decodeQuoted(bytes) {
+      const value = decodeQuoted(bytes)
+      return type.type === 'JSON' && hasRoundedNumber(value) ? undefined : jsonText(value)
+    },
+    encode: (json) => encode(readJson(json)),
+  }
 }
 
 /** Returns the full names of the messages in a Protobuf file. Throws InvalidSchema. */
@@ -113,7 +130,8 @@ export function payloadDecoder<Value>(
     const reader = options.reader?.type === 'AVRO' ? options.reader.model.root : undefined
     return avroDecoder(schema.model.root, representation, { ...options, reader })
   }
-  const read = representation === LOSSLESS ? readJson : readPlainJson
+  // A JSON document keeps its numbers, because with a string it would be another document.
+  const read = representation === PLAIN ? readPlainJson : readJson
   return (bytes, start) => {
     const input = new ByteReader(bytes, new RecordCursor('The value', options.onLoss), start)
     return read(input.text(input.left)) as Value
@@ -193,13 +211,6 @@ export function chooseMessage(
   throw new InvalidSchema(
     `The schema has ${problem} named ${quoted(name)}. Choose one of: ${names}.`,
   )
-}
-
-function textCodec(encode: PayloadEncoder, decode: PayloadDecoder<Json>): RecordCodec {
-  return {
-    decode: (bytes) => jsonText(decode(bytes)),
-    encode: (json) => encode(readJson(json)),
-  }
 }
 
 function protobufOf(bytes: Uint8Array): { schema: ProtoSchema; messages: IndexedMessage[] } {

@@ -10,7 +10,8 @@ import { ProtobufDecoder, type ProtobufJsonOptions } from '../formats/protobuf/d
 import type { OtherFields } from '../formats/protobuf/encoder.ts'
 import type { MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container, Message } from '../formats/protobuf/syntax.ts'
-import { LOSSLESS, PLAIN, type Representation } from '../formats/representation.ts'
+import { hasRoundedNumber, LOSSLESS, PLAIN, QUOTED } from '../formats/representation.ts'
+import type { Representation } from '../formats/representation.ts'
 import { chooseMessage, type CodecOptions, messageEncoder, messagesOf } from './record-codec.ts'
 import { payloadDecoder, payloadEncoder } from './record-codec.ts'
 import { type RegisteredSchema, type RegistryClient, RegistryError } from './registry-client.ts'
@@ -24,6 +25,11 @@ export interface DecodedRecord {
   /** The name of the Avro type or Protobuf message, or the JSON Schema title. */
   readonly name: string | undefined
   readonly json: string
+  /**
+   * Whether `json` would be encoded as the same data, and for a key as the same bytes. It is set
+   * only by `decodeChecked`.
+   */
+  readonly isFaithful?: boolean
 }
 
 export interface RecordWriter {
@@ -51,12 +57,15 @@ export interface RecordOptions extends CodecOptions {
    * bytes.
    */
   readonly avroLengthPrefix?: boolean | undefined
+  /** If true, `decodeChecked` writes no number as a string, because no program will round it. */
+  readonly keepsNumbers?: boolean
 }
 
 export class SchemaRecords {
   readonly registry: RegistryClient
   readonly #options: RecordOptions
   readonly #decoders = new WeakMap<Schema, FramedDecoder<Json>>()
+  readonly #checkers = new WeakMap<RegisteredSchema, CheckingDecoder>()
 
   constructor(registry: RegistryClient, options: RecordOptions = {}) {
     this.registry = registry
@@ -123,6 +132,49 @@ export class SchemaRecords {
       this.#decoders.set(schema, (decode = framedDecoder(schema, LOSSLESS, this.#options)))
     const { name, value } = decode(bytes, header)
     return { id, type: schema.type, name, json: jsonText(value) }
+  }
+
+  /** Like `decodeWith`, for JSON that may be loaded again, possibly after jq has edited it. */
+  decodeChecked(registered: RegisteredSchema, ...part: Parameters<CheckingDecoder>): DecodedRecord {
+    let decode = this.#checkers.get(registered)
+    if (decode === undefined)
+      this.#checkers.set(registered, (decode = checkingDecoder(registered, this.#options)))
+    return decode(...part)
+  }
+}
+
+type CheckingDecoder = (
+  bytes: Uint8Array,
+  header: Uint8Array | undefined,
+  isKey: boolean,
+) => DecodedRecord
+
+function checkingDecoder(registered: RegisteredSchema, options: RecordOptions): CheckingDecoder {
+  const { id, schema } = registered
+  const { type } = schema
+  const representation = options.keepsNumbers ? LOSSLESS : QUOTED
+  let isLossy = false
+  const onLoss = () => void (isLossy = true)
+  const decode = framedDecoder(schema, representation, { ...options, onLoss })
+  const encoders = new Map<string | undefined, (value: Json) => Buffer>()
+  const encoded = (name: string | undefined, value: Json): Buffer | undefined => {
+    if (!encoders.has(name)) encoders.set(name, framedEncoder(registered, name, options))
+    try {
+      return encoders.get(name)!(value)
+    } catch (error) {
+      if (error instanceof InvalidRecord) return undefined
+      throw error
+    }
+  }
+  return (bytes, header, isKey) => {
+    isLossy = false
+    const { name, value } = decode(bytes, header)
+    const isRounded = type === 'JSON' && !options.keepsNumbers && hasRoundedNumber(value)
+    const again = isLossy || isRounded ? undefined : encoded(name, value)
+    // A key's bytes are its identity. With its ID in a header, it gets other bytes in any case.
+    const isFaithful =
+      again !== undefined && (!isKey || header !== undefined || again.equals(bytes))
+    return { id, type, name, json: jsonText(value), isFaithful }
   }
 }
 

@@ -60,8 +60,7 @@ export function ExportDialog({ topic, isInternal, query, decoders, onClose }: Ex
       ) : null}
       <p class="faint">
         {isDecoded
-          ? 'If you import this file later, the records will contain the decoded text instead ' +
-            'of the original bytes.'
+          ? 'If you import this file later, the records may not get their original bytes.'
           : 'The file contains the original bytes of each key and value, so importing it ' +
             'restores them unchanged.'}{' '}
         Records marked open, waiting or aborted are omitted.

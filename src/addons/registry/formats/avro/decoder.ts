@@ -351,6 +351,9 @@ function unwrappedPredicate(
   if (branch.kind === 'float' || branch.kind === 'double')
     return (value) => typeof value !== 'string'
   if (timeFormOf(branch) !== undefined) return (value) => typeof value === 'string'
+  // A number that is written as a string would select a branch of strings.
+  if (jsonKindOfType(branch) === 'number' && union.branches.map(jsonKindOfType).includes('string'))
+    return (value) => typeof value !== 'string'
   // An object with one member could be mistaken for a value that names its branch.
   if (branch.kind === 'map' || (branch.kind === 'record' && branch.fields.size === 1)) {
     const branches = branchesOf(union)

@@ -1,0 +1,103 @@
+// What `samsa consume --json` prints for keys and values that have a schema.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { idPrefix } from '../../../src/addons/registry/serde/wire.ts'
+import { type Bench, startBench } from '../../records/bench.ts'
+
+let bench: Bench
+beforeAll(async () => {
+  bench = await startBench()
+})
+afterAll(() => bench.stop())
+
+const avro = (type: unknown) => ({
+  schema: JSON.stringify({ type: 'record', name: 'R', fields: [{ name: 'v', type }] }),
+})
+const proto = (type: string) => ({
+  schemaType: 'PROTOBUF',
+  schema: `syntax = "proto3"; import "google/protobuf/wrappers.proto"; message M { ${type} v = 1; }`,
+})
+const DECIMAL = avro({ type: 'bytes', logicalType: 'decimal', precision: 38, scale: 2 })
+const OBJECT = { schemaType: 'JSON', schema: '{"type":"object"}' }
+const LARGE = '8280808080808020'
+const hexOf = (text: string) => Buffer.from(text).toString('hex')
+
+/** Without `subject`, the schema is that of the new topic. */
+async function topicWith(schema: object, payload: string, subject?: string) {
+  const { topic } = await bench.create({ partitions: 1 })
+  const url = `${bench.kafka.schemaRegistryUrl}/subjects/${subject ?? `${topic}-value`}/versions`
+  const headers = { 'content-type': 'application/json' }
+  const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(schema) })
+  const { id } = (await response.json()) as { id: number }
+  const value = Buffer.concat([idPrefix(id), Buffer.from(payload, 'hex')])
+  await bench.kafka.produce(topic, { value, valueSchema: null })
+  return { topic, value }
+}
+
+const consume = (topic: string, options: string[] = [], input = {}) =>
+  bench.samsa(['consume', topic, '--from-beginning', '--json', ...options], input)
+
+test.each([
+  ['an int', avro('int'), 'f80a', 700],
+  ['a large long', avro('long'), LARGE, '9007199254740993'],
+  ['a large optional long', avro(['null', 'long']), `02${LARGE}`, '9007199254740993'],
+  [
+    'a large long beside a string',
+    avro(['string', 'long']),
+    `02${LARGE}`,
+    { long: '9007199254740993' },
+  ],
+  ['a small long beside a string', avro(['string', 'long']), '020e', 7],
+  ['a large double', avro('double'), '9c7500883ce4377e', 1e300],
+  ['a short decimal', DECIMAL, '0407c7', 19.91],
+  ['a long decimal', DECIMAL, '100de0b6b3a7640001', '10000000000000000.01'],
+  ['a large int64', proto('int64'), '00088180808080808010', '9007199254740993'],
+  [
+    'a wrapped int64',
+    proto('google.protobuf.Int64Value'),
+    '000a09088180808080808010',
+    '9007199254740993',
+  ],
+])('%s is decoded, and survives a program that has only doubles', async (_, schema, payload, v) => {
+  const { topic, value } = await topicWith(schema, payload)
+  const { out, error, code } = await consume(topic)
+  expect({ error, code }).toEqual({ error: '', code: 0 })
+  expect(JSON.parse(out).value).toEqual({ v })
+  expect((await consume(topic, [], { isOutputTerminal: true })).out).toBe(out)
+  await bench.samsa(['produce', topic, '--json'], { pipe: JSON.stringify(JSON.parse(out)) })
+  expect((await bench.records(topic)).map((each) => Buffer.from(each.value))).toEqual([
+    value,
+    value,
+  ])
+})
+
+test.each([
+  ['a large number in a JSON document', OBJECT, hexOf('{"v":9007199254740993}'), undefined],
+  ['an unknown Protobuf field', proto('int32'), '0008077a016e', undefined],
+  ['JSON that violates its schema', OBJECT, hexOf('[1,2]'), undefined],
+  ["a long that fits another topic's schema", avro('int'), '808001', 'elsewhere'],
+])('%s stays bytes, with a notice', async (_, schema, payload, subject) => {
+  const { topic } = await topicWith(schema, payload, subject)
+  const { out, error, code } = await consume(topic)
+  expect(out).toBe((await consume(topic, ['--raw'])).out)
+  expect(error).toContain('printed as bytes')
+  expect(code).toBe(0)
+})
+
+test('--filter compares a large number as a number', async () => {
+  const { topic } = await topicWith(avro('long'), LARGE)
+  const { out } = await consume(topic, ['--filter', 'value.v > 9007199254740992'])
+  expect(out).toBe((await consume(topic)).out)
+  expect((await consume(topic, ['--filter', 'value.v > 9007199254740993'])).out).toBe('')
+})
+
+test.each([
+  ['v.avsc', '"long"', Buffer.from(LARGE, 'hex'), '9007199254740993'],
+  ['v.json', OBJECT.schema, Buffer.from('{"v":7}'), { v: 7 }],
+  ['v.json', OBJECT.schema, Buffer.from('{"v":9007199254740993}'), '{"v":9007199254740993}'],
+])('the schema file %s leaves no number to be rounded', async (name, schema, value, expected) => {
+  const { topic } = await bench.create({ partitions: 1 })
+  await bench.kafka.produce(topic, { value })
+  const options = ['--value-schema', `/seed/${name}`]
+  const { out } = await consume(topic, options, { seed: { [name]: schema } })
+  expect(JSON.parse(out).value).toEqual(expected)
+})
