@@ -52,6 +52,7 @@ import type {
 import type { TimelineCalls } from './timeline-contract.ts'
 
 export type { ClientRejection, ResetTarget }
+export type { Partitioner }
 export type * from './overview-contract.ts'
 export type * from './record-contract.ts'
 export type * from './schema-contract.ts'

@@ -1,5 +1,5 @@
 // Lets the user choose the hash for the keys of a copy that move to other partitions.
-import type { Partitioner } from '../../../../client/partitioner.ts'
+import type { Partitioner } from '../../contract.ts'
 
 const CLIENTS: Readonly<Record<Partitioner, string>> = {
   murmur2: 'Java, KafkaJS',

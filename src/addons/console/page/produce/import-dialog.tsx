@@ -1,9 +1,8 @@
 // The import dialog. It validates the file before writing anything, and then shows the progress.
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import type { Partitioner } from '../../../../client/partitioner.ts'
 import { ImportFormatError, UndeclaredHashError } from '../../../record-files/fields.ts'
 import type { RecordForm } from '../../../record-files/form.ts'
-import type { RecordDraft, TopicInfo } from '../../contract.ts'
+import type { Partitioner, RecordDraft, TopicInfo } from '../../contract.ts'
 import { callApi } from '../api-client.ts'
 import { Dialog, Failure, useAction } from '../components/dialog.tsx'
 import { HashField } from '../components/hash-field.tsx'
@@ -59,7 +58,12 @@ export function ImportDialog({ topic: { name: topic, id }, onImported, onClose }
   const setForm = (changed: RecordForm) =>
     setChoice({ ...choice, form: changed, reloadCount: choice.reloadCount + 1 })
   const setHash = (partitioner: Partitioner | undefined) =>
-    setChoice({ ...choice, partitioner, reloadCount: choice.reloadCount + 1 })
+    setChoice({
+      ...choice,
+      partitioner,
+      keepsPartitions: undefined,
+      reloadCount: choice.reloadCount + 1,
+    })
   const { found, partitions, wrong, fixes, needsHash, read } = useSummary(topic, choice, setForm)
   // Progress is stored so that the user can close the dialog, change a topic setting and resume the
   // import.
@@ -79,11 +83,12 @@ export function ImportDialog({ topic: { name: topic, id }, onImported, onClose }
   })
   const isTried = triedTurn === choice.reloadCount
   const progress = found && last ? progressOf(last, found, partitions, isTried) : undefined
+  const isCopy = found?.isCopy === true || choice.partitioner !== undefined
   const hasRecords = partitions.some(({ start: first, end }) => first < end)
   return (
     <Dialog title={`Import into ${topic}`} onClose={onClose} isWide>
       <ImportFields choice={choice} found={found} isBusy={isBusy} set={setChoice} />
-      {needsHash || found?.isCopy || choice.partitioner ? (
+      {needsHash || (isCopy && choice.keepsPartitions !== false) ? (
         <HashField value={choice.partitioner} isBusy={isBusy} set={setHash} />
       ) : null}
       {found === undefined ? null : (

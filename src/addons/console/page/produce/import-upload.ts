@@ -1,5 +1,5 @@
 // Uploads an import file in chunks, and yields the records that the server finds in them.
-import type { Partitioner } from '../../../../client/partitioner.ts'
+import type { Partitioner } from '../../contract.ts'
 import { ImportFormatError, UndeclaredHashError } from '../../../record-files/fields.ts'
 import type { RecordForm } from '../../../record-files/form.ts'
 import type { ImportedRecord, ParsedImport, ParseImportRequest } from '../../import-contract.ts'

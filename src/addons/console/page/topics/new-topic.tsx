@@ -1,9 +1,8 @@
 // The dialog for creating a topic, either with the cluster's defaults or as a clone of another
 // topic.
 import { useState } from 'preact/hooks'
-import type { Partitioner } from '../../../../client/partitioner.ts'
 import { Term } from '../../../ui/term.tsx'
-import type { TopicInfo } from '../../contract.ts'
+import type { Partitioner, TopicInfo } from '../../contract.ts'
 import { navigate, pathTo } from '../routing.ts'
 import { callApi, listen } from '../api-client.ts'
 import { Dialog, Failure, useAction } from '../components/dialog.tsx'
