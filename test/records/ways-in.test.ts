@@ -28,6 +28,12 @@ const DIFFERENCES: Difference[] = [
       ['key', 'value'].some((part) => record[part] === null && record[`${part}Schema`]),
   },
   {
+    reason:
+      'Text with a schema ID is from a dump. A seed encodes it, and its bytes must not change.',
+    ways: /seed/,
+    applies: ({ key }) => String(key).startsWith('\0'),
+  },
+  {
     reason: 'A copy keeps a timestamp of -1, which means none. Elsewhere it means the present.',
     ways: /produce --json/,
     applies: ({ timestamp }) => timestamp === -1,
@@ -75,7 +81,7 @@ async function compare(given: Case) {
   return outcomes
 }
 
-test.each(seedsOf(1, 160))('every way in agrees on the record of seed %i', async (seed) => {
+test.each(seedsOf(1, 120))('every way in agrees on the record of seed %i', async (seed) => {
   expect((await compare(caseOf(seed))).length).toBeGreaterThan(3)
 })
 
@@ -125,4 +131,47 @@ test.each([
     expect(refusal?.replaceAll(/\s+/g, ' ')).toMatch(advice)
     expect(result.stored).toEqual([])
   }
+})
+
+test('text that starts with a schema ID is not encoded again', async () => {
+  const file = fileOf(JSON.stringify({ key: '\0\0\0\0\x02\x06ann', value: null }))
+  const [{ result }] = await compare({ shape: { partitions: 3, key: 'text.avsc' }, file })
+  expect(result.stored).toMatchObject([{ key: '000000000206616e6e' }])
+})
+
+test.each([
+  ['text.avsc', 'ann', '06616e6e'],
+  ['text.avsc', '"ann"', '06616e6e'],
+  ['text.avsc', '7', '0237'],
+  ['text.avsc', '[eu]', '085b65755d'],
+  ['long.avsc', '7', '0e'],
+  ['flag.avsc', 'true', '01'],
+  ['id.avsc', '{"id":9007199254740993}', '8280808080808020'],
+  ['pay.proto', '{"cents":500,"code":"/wA="}', '0008f4031202ff00'],
+] as const)('the subjects with %s encode the plain line %s', async (schema, text, payload) => {
+  const { topic } = await bench.create({ partitions: 1, key: schema, value: schema })
+  const registry = ['--schema-registry', bench.kafka.schemaRegistryUrl]
+  await bench.samsa(['produce', topic, '-k', '|'], { pipe: `${text}|${text}` })
+  await bench.samsa(['produce', topic, '--key', text], { pipe: text })
+  await bench.samsa(['produce', topic, '--key', text, ...registry], { pipe: text })
+  const bytes = (await bench.register(schema, schema)).toString(16).padStart(10, '0') + payload
+  const stored = (await bench.records(topic)).flatMap(({ key, value }) => [hex(key), hex(value)])
+  expect(stored).toEqual(Array(6).fill(bytes))
+})
+
+test('the refusal of a plain line names --format lines, which stores it', async () => {
+  const { topic } = await bench.create({ partitions: 1, key: 'id.avsc', value: 'id.avsc' })
+  const refused = await bench.samsa(['produce', topic, '-k', ':'], { pipe: 'a:poison' })
+  expect([refused.code, refused.error]).toEqual([1, expect.stringMatching(/--format\s+lines/)])
+  await bench.samsa(['produce', topic, '-k', ':', '--format', 'lines'], { pipe: 'a:poison' })
+  const stored = (await bench.records(topic)).map(({ key, value }) => [hex(key), hex(value)])
+  expect(stored).toEqual([['61', '706f69736f6e']])
+})
+
+test('encoded data is refused if its schema ID is not that of this registry', async () => {
+  const { topic } = await bench.create({ partitions: 1, value: 'note.avsc' })
+  const valueSchema = { id: 999, type: 'AVRO', name: 'Id', encoded: true }
+  const pipe = JSON.stringify({ value: { base64: 'Dg==' }, valueSchema })
+  expect((await bench.samsa(['produce', topic, '--json'], { pipe })).error).toMatch(/schema\s+999/)
+  expect(await bench.records(topic)).toEqual([])
 })

@@ -105,3 +105,14 @@ def test_uses_the_subject_of_the_topic_except_for_text(kafka: Kafka) -> None:
     kafka.produce_many("users", [{"id": ID}, "poison"])
     encoded, text = kafka.records("users")
     assert (encoded.decoded(), text.value) == ({"id": ID}, "poison")
+
+
+def test_encodes_a_string_key_and_waits_for_it(kafka: Kafka) -> None:
+    body = json.dumps({"schema": '"string"'}).encode()
+    url = f"{kafka.schema_registry_url}/subjects/users-key/versions"
+    urlopen(Request(url, body, {"Content-Type": "application/json"})).close()
+    kafka.produce("users", "a", key="ann")
+    kafka.produce("users", "b", key=b"bob")
+    encoded = kafka.wait_for("users", key="ann")
+    assert (encoded.key, (encoded.key_bytes or b"")[5:]) == ("ann", b"\x06ann")
+    assert kafka.wait_for("users", key="bob").key_bytes == b"bob"

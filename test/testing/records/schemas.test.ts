@@ -91,6 +91,25 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     expect(await kafka.records('orders')).toMatchObject([{ key: '7', value: '{"n":1}' }])
   })
 
+  test('encodes a string key, which a record and a wait see decoded', async () => {
+    await register('users-key', 'string')
+    await register('counts-key', 'long')
+    await kafka.produce(
+      'users',
+      { key: 'ann', value: 'a' },
+      { key: 'bob', keySchema: null, value: 'b' },
+    )
+    const ann = await kafka.waitFor('users', ({ key }) => key === 'ann')
+    expect(Buffer.from(ann.keyBytes()).toString('hex', 5)).toBe('06616e6e')
+    const bob = await kafka.waitFor('users', ({ key }) => key === 'bob')
+    expect(Buffer.from(bob.keyBytes()).toString()).toBe('bob')
+    expect(await send(`${controlUrl}/topics/users/wait`, '{"key":"ann"}')).toMatchObject({
+      value: 'a',
+    })
+    await kafka.produce('counts', { key: '7', value: 'c' })
+    expect((await kafka.waitFor('counts', ({ key }) => key === '7')).decodedKey()).toBe(7)
+  })
+
   test.each([
     ['avro', 'feffffffffffffffff0104ff00'],
     ['protobuf', '0008ffffffffffffffff7f1202ff00'],

@@ -189,8 +189,8 @@ class Kafka:
     ) -> None:
         """Produces one record, and creates the topic if it does not exist.
 
-        Strings and bytes are sent unchanged. Other values are encoded with the subject TOPIC-value
-        if it exists, and otherwise as JSON, and keys likewise. The value None is a tombstone.
+        Bytes and string values are sent unchanged. The subjects TOPIC-key and TOPIC-value encode
+        everything else, which is text or JSON without them. The value None is a tombstone.
         `timestamp` is in milliseconds since the epoch (default: now, plus this test's advance).
         `partitioner="crc32"` chooses the same partition for a key as confluent-kafka does.
 

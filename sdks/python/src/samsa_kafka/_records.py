@@ -24,7 +24,10 @@ DECODE: Fields = {"decode": "true"}
 
 @dataclass(frozen=True)
 class Record:
-    """A record in a topic. `key`, `value` and `headers` are decoded as UTF-8."""
+    """A record in a topic. `key`, `value` and `headers` are decoded as UTF-8.
+
+    A key with a schema is its decoded string, or its JSON if it is not a string.
+    """
 
     topic: str
     partition: int
@@ -142,6 +145,9 @@ def record_to_json(record: NewRecord) -> dict[str, object]:
         elif schema is not None:
             fields[name] = schema_json(content)
             fields[f"{name}Schema"] = schema_json(schema)
+        elif name == "key" and isinstance(content, str):
+            # The subject TOPIC-key encodes text, but not bytes. encode() rejects lone surrogates.
+            fields[name] = content.encode().decode()
         elif isinstance(content, str | bytes | bytearray | memoryview):
             fields[f"{name}Base64"] = _encode(content)
         else:

@@ -42,7 +42,7 @@ public final class KafkaRecord {
     return Instant.ofEpochMilli(fields.longValue("timestamp"));
   }
 
-  /** Returns the key decoded as UTF-8, or null if the record has none. */
+  /** Returns the key as text, decoded with its schema if it has one, or null without a key. */
   public String key() {
     return fields.string("key");
   }

@@ -10,9 +10,9 @@ import java.util.Objects;
  * A record for {@link TestKafka#produce(String, NewRecord...)}, as in {@code
  * NewRecord.of("7", order).header("source", "web")}. It is immutable: each method returns a copy.
  *
- * <p>A key or value that is a String or a byte[] is sent unchanged. Maps, collections, Java
- * records, numbers and booleans are encoded with the subject TOPIC-key or TOPIC-value if it exists,
- * and otherwise as JSON. A {@link SchemaValue} is encoded with its own schema.
+ * <p>A byte[], and a value that is a String, are sent unchanged. String keys, maps, collections,
+ * Java records, numbers and booleans are encoded with the subject TOPIC-key or TOPIC-value if it
+ * exists, and otherwise as text or JSON. A {@link SchemaValue} is encoded with its own schema.
  */
 public final class NewRecord {
   private final Map<String, Object> fields;
