@@ -62,7 +62,7 @@ function withEncodedParts(
 /** A key such as `[eu]42` or `{user1}:cart` is a string, and so is `7` if its schema wants one. */
 function encodedText(text: string, part: Part, encoder: TopicEncoder): Buffer {
   const encode = (json: string): Buffer => encoder.encodePart(part, { json }) ?? Buffer.from(text)
-  if (STRUCTURE_START.test(text) || /^\s*"/.test(text)) return encode(text)
+  if (startsAsJson(text)) return encode(text)
   if (!LITERAL.test(text)) return encode(JSON.stringify(text))
   try {
     return encode(text)
@@ -86,5 +86,9 @@ function lineError(error: EncodingError, key: string | undefined, separator: str
 function isTruncatedJson(key: string): boolean {
   const text = key.trim()
   const end = ['{}', '[]', '""'].find((pair) => pair[0] === text[0])?.[1]
-  return end !== undefined && !text.endsWith(end)
+  return startsAsJson(text) && !text.endsWith(end!)
+}
+
+function startsAsJson(text: string): boolean {
+  return STRUCTURE_START.test(text) || /^\s*"/.test(text)
 }

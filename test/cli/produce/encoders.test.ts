@@ -51,7 +51,7 @@ test.each([
   ['orders --json', '{"key":"a","value":null}', ''],
   ['orders --json', '{"value":{"id":7},"valueSchema":null}', '{"id":7}'],
   ['orders --format lines', '{"id":7}', '{"id":7}'],
-  ['orders', 'poison', 'poison'],
+  ['orders --format lines', 'poison', 'poison'],
   ['plain', '{"id":7}', '{"id":7}'],
 ])('produce %s stores %j as %j, which --raw prints unchanged', async (words, input, stored) => {
   const samsa = await setUp()
@@ -67,13 +67,17 @@ test('produce rejects JSON that does not match the subject, and --generate uses 
   expect((await samsa('produce orders --generate 1')).code).toBe(0)
 })
 
-test('text keys stay text beside a key subject, which encodes only objects and arrays', async () => {
+test('a key subject rejects the keys that do not match it', async () => {
   const samsa = await setUp()
   await samsa.register('orders-key', ORDER)
   for (const option of ['', ` --schema-registry ${samsa.registryUrl}`]) {
-    await samsa(`produce orders -k |${option}`, 'ann|{"id":7}\n7|{"id":7}\n{"id":7}|{"id":7}')
-    const { out } = await samsa('consume orders --last 3 --raw --format %k\\n')
-    expect(out).toBe(`ann\n7\n${ENCODED}\n`)
+    const sent = await samsa(
+      `produce orders -k |${option}`,
+      'ann|{"id":7}\n7|{"id":7}\n{"id":7}|{"id":7}',
+    )
+    expect(sent.error.match(/The key does not match/g)).toHaveLength(2)
+    const { out } = await samsa('consume orders --last 1 --raw --format %k\\n')
+    expect(out).toBe(`${ENCODED}\n`)
     const cut = await samsa(`produce orders -k :${option}`, '{"id":7}:{"id":7}')
     expect(cut).toMatchObject({ code: 1, error: expect.stringContaining('Choose a separator') })
   }

@@ -158,8 +158,8 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     ['order.avsc', /The registry has these subjects: avro, json, payment, protobuf\./],
     [{ subject: 'protobuf', message: 'X' }, /Order, Refund/],
     [{ subject: 'avro', message: 'X' }, /Only a Protobuf schema/],
-    [{ subjekt: 'avro' }, /did you mean subject/],
-    [true, /expected a subject such as/],
+    [{ subjekt: 'avro' }, /Did you mean subject/],
+    [true, /Expected a subject such as/],
   ])('sends nothing if a record cannot be encoded with %j', async (valueSchema, error) => {
     const record = { value: { ...order, id: 'x' }, valueSchema }
     await expect(kafka.produce('orders', 'first', record)).rejects.toThrow(error)
