@@ -109,7 +109,13 @@ export const LAYERS: Record<string, readonly string[]> = {
     'src/telemetry',
   ],
   'src/addons/registry/formats': ['base'],
-  'src/addons/registry/serde': ['base', 'src/net', 'src/net/rest', 'src/addons/registry/formats'],
+  'src/addons/registry/serde': [
+    'src/client/records/record-schema.ts',
+    'base',
+    'src/net',
+    'src/net/rest',
+    'src/addons/registry/formats',
+  ],
   'src/addons/registry/generator': [
     'base',
     'src/addons/registry/formats',
