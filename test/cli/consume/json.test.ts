@@ -101,3 +101,13 @@ test.each([
   const { out } = await consume(topic, options, { seed: { [name]: schema } })
   expect(JSON.parse(out).value).toEqual(expected)
 })
+
+test('a record of a deleted subject is decoded, and copied with its own schema', async () => {
+  const { topic, value } = await topicWith(avro('float'), '0000c03f')
+  expect((await bench.samsa(['schemas', 'delete', `${topic}-value`])).code).toBe(0)
+  const { out } = await consume(topic)
+  expect(JSON.parse(out).value).toEqual({ v: 1.5 })
+  const copy = await bench.create({ partitions: 1, value: 'id.avsc' })
+  await bench.samsa(['produce', copy.topic, '--json'], { pipe: out })
+  expect((await bench.records(copy.topic)).map((each) => Buffer.from(each.value))).toEqual([value])
+})
