@@ -1,6 +1,6 @@
 // Prints the records of `samsa consume` as text or JSON, and counts them for --max.
 import { Writer } from '../../../protocol/wire/writer.ts'
-import { fieldsOfDump } from '../../addons/registry/serde/topic-decoder.ts'
+import { fieldsOfDump } from '../../addons/record-files/dump-fields.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
 import type { DecodedFields, DumpSource } from '../../client/records/record-json.ts'
 import { writeRecordJson } from '../../client/records/record-json.ts'

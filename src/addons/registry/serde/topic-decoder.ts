@@ -1,8 +1,6 @@
 // Decodes the keys and values of one topic by their schema IDs, for `samsa consume`, the console
 // and the fixture. A decoder serves one batch or request. It keeps the result of each lookup, so it
 // decodes synchronously, and a later change of the registry does not affect its records.
-import type { DecodedField, DecodedFields } from '../../../client/records/record-json.ts'
-import type { DumpSource } from '../../../client/records/record-json.ts'
 import type { RegisteredSchema } from './registry-client.ts'
 import { type Part, PARTS, subjectOf } from './schema-choice.ts'
 import { isSchemaError, type SchemaError } from './schema-errors.ts'
@@ -162,27 +160,6 @@ const LONG_BYTES = 8
 /** Whether the part can be a 64-bit integer, which usually starts with a zero byte too. */
 export function mayBeLong(record: RecordToDecode, part: Part): boolean {
   return record[part]?.length === LONG_BYTES && schemaHeader(record.headers, part) === undefined
-}
-
-export function fieldOf({ json, id, type, name, isFaithful }: DecodedRecord): DecodedField {
-  return { json, schema: { id, type, name }, isFaithful }
-}
-
-/** Omits the parts that a line of JSON must have as bytes, so that a copy gets the same record. */
-export function fieldsOfDump(
-  record: RecordToDecode,
-  decoded: DecodedFields,
-  source: DumpSource | undefined,
-): DecodedFields {
-  const kept = (part: Part, fingerprint: string | null | undefined) => {
-    const field = decoded[part]
-    if (field?.schema === undefined) return field
-    // Encoding would move the ID from the header to the start of the data.
-    if (!field.isFaithful || schemaHeader(record.headers, part) !== undefined) return undefined
-    // Some numbers are valid data of another topic's schema, and the source then names none.
-    return mayBeLong(record, part) && !fingerprint ? undefined : field
-  }
-  return { key: kept('key', source?.keySchema), value: kept('value', source?.valueSchema) }
 }
 
 const FORMATS = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' } as const
