@@ -175,3 +175,10 @@ test('encoded data is refused if its schema ID is not that of this registry', as
   expect((await bench.samsa(['produce', topic, '--json'], { pipe })).error).toMatch(/schema\s+999/)
   expect(await bench.records(topic)).toEqual([])
 })
+
+test("--generate encodes the key field with the topic's subject", async () => {
+  const { topic } = await bench.create({ partitions: 1, key: 'long.avsc', value: 'id.avsc' })
+  await bench.samsa(['produce', topic, '--generate', '1', '--key-field', 'id', '--set', 'id=7'])
+  const id = (await bench.register('long.avsc', 'long.avsc')).toString(16).padStart(10, '0')
+  expect((await bench.records(topic)).map(({ key }) => hex(key))).toEqual([`${id}0e`])
+})

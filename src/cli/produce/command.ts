@@ -133,12 +133,13 @@ export async function produce(context: CommandContext, words: readonly string[])
   const file = !generation && (form || options.json) ? context.inputFile?.() : undefined
   const mayBeDump = options.json || form?.format === 'records'
   const hasTimes = options.json || hasOwnTimestamps(form) || generation?.startMs !== undefined
+  const generatesKeys = generation?.keyField !== undefined
   const placeRecord = recordOptions(options)
   const sending = senderOptions(context, options, generation ? 'record' : 'line')
   const stop = new DeferredStop(context)
   const use = async (client: Client): Promise<number> => {
     const schemas = { topic, options, impliedRegistry, mayBeDump, isChecked: file !== undefined }
-    const encoders = await openEncoders(context, schemas)
+    const encoders = await openEncoders(context, { ...schemas, generatesKeys })
     const applyOptions = await withFixedKey(placeRecord, options.key, encoders)
     const outcome: ReadOutcome = {}
     const send = async (input: Batches, preview?: Batches, apply = applyOptions) => {

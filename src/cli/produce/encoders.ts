@@ -47,6 +47,8 @@ interface Settings {
   readonly mayBeDump?: boolean
   /** Whether the input is checked first, so that no schema must be registered until it passes. */
   readonly isChecked?: boolean
+  /** Whether the generator takes the keys from a field, and so needs their schema in advance. */
+  readonly generatesKeys?: boolean
 }
 
 const NO_REGISTRY =
@@ -83,13 +85,15 @@ export async function openEncoders(context: CommandContext, settings: Settings):
     fixed,
     onTopicSchema: (part, { registered }) => checkRules(source, subjectOf(topic, part), registered),
   })
-  const value = fixed.value ?? (await latestWriter(source, encoder, impliedRegistry !== undefined))
+  const latest = (part: Part) => latestWriter(source, encoder, part, impliedRegistry !== undefined)
+  const key = fixed.key ?? (settings.generatesKeys ? await latest('key') : undefined)
+  const value = fixed.value ?? (await latest('value'))
   const isMissing = value === undefined && impliedRegistry === undefined
   const missing = isMissing ? missingSubject(subjectOf(topic, 'value'), 'value') : undefined
   if (missing !== undefined && !settings.mayBeDump) throw missing
   return {
     topic: encoder,
-    writers: { key: fixed.key, value },
+    writers: { key, value },
     registry: formats.copyRegistryOf(new formats.SchemaRecords(registry)),
     checkTopic: topicCheck(registry),
     missingSubject: missing,
@@ -121,8 +125,8 @@ interface Source {
   readonly unregistered: { [Name in Part]?: UnregisteredSchema }
 }
 
-async function latestWriter(source: Source, encoder: TopicEncoder, isImplied: boolean) {
-  const found = await encoder.topicWriter('value').catch((error: unknown) => {
+async function latestWriter(source: Source, encoder: TopicEncoder, part: Part, isImplied: boolean) {
+  const found = await encoder.topicWriter(part).catch((error: unknown) => {
     if (!(error instanceof EncodingError)) throw error
     const advice = isImplied ? ' To send the lines unchanged, pass --format lines.' : ''
     throw new StartFailure(error.reason.message + advice, EXIT_FAILURE, error)
