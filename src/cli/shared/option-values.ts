@@ -48,27 +48,21 @@ const EPOCH_MS = /^\d{12,15}$/
  * from `now`. A date without a time zone is in UTC, as in Apache Kafka's tools.
  */
 export function parseTime(text: string, now: number): number | undefined {
-  const time = parseSignedTime(text, now)
-  // ListOffsets gives negative times special meanings.
-  return time === undefined ? undefined : Math.max(0, time)
-}
-
-/** Like `parseTime`, but a time before 1970 is negative instead of 0. */
-function parseSignedTime(text: string, now: number): number | undefined {
   if (EPOCH_MS.test(text)) return Number(text)
   if (DURATION.test(text)) {
     let time = now
     for (const [, count, unit] of text.matchAll(DURATION_PART)) {
       time -= Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS]
     }
-    return Math.round(time)
+    // ListOffsets gives negative times special meanings.
+    return Math.max(0, Math.round(time))
   }
   const [, date, day, clock = '00:00', zone = 'Z'] = DATE.exec(text) ?? []
   if (date === undefined) return undefined
   // Date parsing turns February 30 into a day in March.
   if (dateOf(timeOfIso(date)).getUTCDate() !== Number(day)) return undefined
   const time = timeOfIso(`${date}T${clock}${zone}`)
-  return Number.isNaN(time) ? undefined : time
+  return Number.isNaN(time) ? undefined : Math.max(0, time)
 }
 
 /** Parses the value of --wait. Throws StartFailure. */
