@@ -23,9 +23,9 @@ export const NOTES: Readonly<Record<string, readonly string[]>> = {
   produce: [
     'A line of more than 100 MB ends the command.',
     "Without `--format`, the command rejects JSON that spans several lines, a compressed file, and another tool's dump of a topic.",
-    'With a key schema, write the key of `--key` as JSON.',
+    'With a schema, a line or key that starts as JSON is read as JSON, and other text as a string.',
     'If you type the lines, Ctrl-C first sends those that you have entered.',
-    "With a registry, a record's own `keySchema` and `valueSchema` select the schema, unless an option names a schema, subject or message. In a record that names no `source`, an ID counts only if it has the same type and name in this registry, and otherwise the subject's latest version applies.",
+    "See [how a record gets its schema](seed-format.md#how-a-record-gets-its-schema). In a record that names no `source`, an ID counts only if it has the same type and name in this registry, and otherwise the subject's latest version applies.",
   ],
   consume: [
     'A terminal gets control characters as escapes, such as `\\u001b`. A pipe gets the exact bytes.',
