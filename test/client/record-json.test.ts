@@ -98,3 +98,12 @@ test.each([
 ])('rejects %s', (line, message) => {
   expect(() => parseRecordJson(line)).toThrow(message)
 })
+
+test.each(['key', 'value'])('refuses the %s of a dump if jq added members to its bytes', (part) => {
+  const edited = { value: null, [part]: { base64: 'AA==', email: 'x' } }
+  const source = { cluster: 'c', partitions: 1 }
+  const parse = (more: object) => parseRecordJson(JSON.stringify({ ...edited, ...more }))
+  expect(() => parse({ source })).toThrow(`The ${part} has "base64" and other members`)
+  for (const healthy of [{}, { source, [`${part}Schema`]: { id: 1 } }])
+    expect(parse(healthy)[part].json).toBe('{"base64":"AA==","email":"x"}')
+})

@@ -354,6 +354,15 @@ function parseField(
   if (!isDecoded && (value === null || isBase64(value))) {
     return { bytes: parseBytes(value, name), json: undefined, isDecoded, schema }
   }
+  if (!isDecoded && isObject(value) && 'base64' in value && parseSource(record) !== undefined) {
+    throw new RecordJsonError(
+      'invalid',
+      `The ${name} has "base64" and other members. It was printed as bytes, which jq cannot ` +
+        `edit or mask. Omit the record, or replace the whole ${name}. ` +
+        'To store this JSON, write it as a string.',
+      name,
+    )
+  }
   if (typeof value === 'string') {
     return { bytes: parseBytes(value, name), json: JSON.stringify(value), isDecoded, schema }
   }
