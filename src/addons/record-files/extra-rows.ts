@@ -81,15 +81,16 @@ export function skipNotice(kind: ExtraKind, row: Row): string {
     : `Skipping ${labelOf(kind, row)} as ${DESCRIPTIONS[kind]}.`
 }
 
-/** Returns the same text for rows of totals that have the same label and the same empty cells. */
-export function totalsPatternOf({ cells }: Row): string {
-  return JSON.stringify(cells.map(({ text }) => (isTotalLabel(text) ? text : text.trim() !== '')))
+/**
+ * Returns the same text for rows that have the same label and the same empty cells. A label that
+ * starts its row is no category, and has no such text.
+ */
+export function categoryOf(kind: ExtraKind, row: Row): string | undefined {
+  if (labelOf(kind, row) === firstTextOf(row)) return undefined
+  return JSON.stringify(row.cells.map(({ text }) => (isTotalLabel(text) ? text : !text.trim())))
 }
 
-/**
- * Offers the likelier option first: a label that follows other cells is often a category. A row
- * with too many cells cannot be loaded.
- */
+/** Offers the likelier option first. A row with too many cells cannot be loaded. */
 export function extraRowError(kind: ExtraKind, row: Row, width: number): ImportFormatError {
   const canLoad = row.cells.slice(width).every(({ text }) => text.trim() === '')
   const fixes = [
@@ -100,7 +101,7 @@ export function extraRowError(kind: ExtraKind, row: Row, width: number): ImportF
     `The row with ${labelOf(kind, row)} looks like ${DESCRIPTIONS[kind]}. Choose whether to skip ` +
       'such rows or to load them as records.',
     row.line,
-    ...(labelOf(kind, row) !== firstTextOf(row) ? fixes.toReversed() : fixes),
+    ...(categoryOf(kind, row) === undefined ? fixes : fixes.toReversed()),
   ).with({ code: kind })
 }
 

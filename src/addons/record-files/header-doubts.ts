@@ -14,7 +14,7 @@ export interface TableSample {
   /** The header row, or the first row of a table without one. */
   readonly first: Row
   readonly rest: readonly Row[]
-  /** The difference in line numbers between adjacent rows. CR CR LF counts as two line ends. */
+  /** The smallest distance between two rows, in lines. It is 2 if the lines end with CR CR LF. */
   readonly lineStep: number
 }
 

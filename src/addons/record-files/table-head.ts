@@ -1,6 +1,6 @@
 // Detects the parts of a table's layout that the user has not declared. If the first rows allow
 // several readings, the result is a doubt that names the option which decides.
-import { maxOf } from '../../../base/arrays.ts'
+import { maxOf, minOf } from '../../../base/arrays.ts'
 import { type ColumnProfile, columnProfilesOf } from './column-profile.ts'
 import { CsvRows, declaredSeparator, SEPARATORS } from './csv-rows.ts'
 import { excerpt, isNullMarker, type Warn, warningOnce } from './entry.ts'
@@ -21,7 +21,7 @@ import {
   type TableSample,
   titlesOf,
 } from './header-doubts.ts'
-import type { Row } from './row-ranges.ts'
+import { isEmptyCell, type Row } from './row-ranges.ts'
 import type { TableLayout } from './table.ts'
 import { orderOf } from './time-column.ts'
 
@@ -43,7 +43,7 @@ interface TableStart {
   readonly quoting?: RecordForm['quoting']
 }
 
-interface SampledRows extends Pick<TableSample, 'lineStep'> {
+interface SampledRows {
   readonly rows: readonly Row[]
   /** Whether misplaced quotes ended the sample. */
   readonly isBroken: boolean
@@ -271,36 +271,39 @@ function rowsOf(
   limit = SAMPLE_ROWS,
 ): SampledRows {
   const rows: Row[] = []
-  const lineStep = /^[^\r\n]*\r\r\n/.test(beginning) ? 2 : 1
   const reader = new CsvRows({ separator, quoting }, line)
   try {
     for (const row of reader.rowsIn(fromLine(beginning, line), isWhole)) {
-      const isBlank = filledWidth(row.cells) === 0 || (rows.length > 0 && isRule(row))
+      // A first row of `""` is the header of one untitled column.
+      const isFiller = rows.length > 0 && (filledWidth(row.cells) === 0 || isRule(row))
+      const isBlank = isFiller || row.cells.every(isEmptyCell)
       if (!isBlank && rows.push(row) === limit) break
     }
   } catch (error) {
     // Quotes are misplaced if this is the wrong separator. If not, reading the row reports it.
     if (!(error instanceof ImportFormatError)) throw error
-    return { rows, lineStep, isBroken: true }
+    return { rows, isBroken: true }
   }
-  return { rows, lineStep, isBroken: false }
+  return { rows, isBroken: false }
 }
 
 /** Returns the rows before the first with misplaced quotes, which suggest a wrong separator. */
 function wellQuotedRows(sample: SampledRows): SampledRows {
   const { rows } = sample
   const end = rows.findIndex((row) => row.hasLiteralQuotes)
-  return end === -1 ? sample : { ...sample, rows: rows.slice(0, end), isBroken: true }
+  return end === -1 ? sample : { rows: rows.slice(0, end), isBroken: true }
 }
 
 function candidateOf(
   separator: string,
-  { rows, lineStep, isBroken }: SampledRows,
+  { rows, isBroken }: SampledRows,
   { headerLine, columns }: RecordForm,
 ): SeparatorCandidate | undefined {
   const widths = rows.map(({ cells }) => filledWidth(cells))
   // The first half can be mostly titles, and the second half mostly notes.
   const width = Math.max(median(widths), median(widths.slice(rows.length >> 1)))
+  const steps = rows.slice(1).map(({ line }, i) => line - rows[i]!.line)
+  const lineStep = steps.length > 0 ? minOf(steps) : 1
   // A row that has all cells can be a header with untitled columns, unless a header follows it.
   const isAboveHeader = (i: number): boolean => {
     const next = rows.findIndex((_, at) => at > i && widths[at]! >= width)

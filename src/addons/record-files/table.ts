@@ -4,13 +4,13 @@ import type { ColumnProfile } from './column-profile.ts'
 import { type CsvDialect, CsvRows, mayLackQuoting } from './csv-rows.ts'
 import { type Warn, warningOnce } from './entry.ts'
 import {
+  categoryOf,
   type ExtraKind,
   extraRowError,
   isComment,
   isNote,
   isTotals,
   skipNotice,
-  totalsPatternOf,
 } from './extra-rows.ts'
 import { errorAtLine, ImportFormatError } from './fields.ts'
 import type { FileRecord } from './file-record.ts'
@@ -57,7 +57,7 @@ export class TableReader {
   readonly #mayLackQuoting: boolean
   /** Totals and notes wait here until a later record shows that they are records too. */
   readonly #held: { readonly kind: ExtraKind; readonly row: Row }[] = []
-  /** The patterns of the held rows of totals that have turned out to be records. */
+  /** The categories of the held rows that have turned out to be records. */
   readonly #categories = new Set<string>()
   #isFirstChunk = true
   #hasRecord = false
@@ -103,8 +103,8 @@ export class TableReader {
 
   *#releaseHeld(): Generator<Result> {
     for (const { kind, row } of this.#held.splice(0)) {
-      if (kind === 'totals' && this.#categories.size < MAX_CATEGORIES)
-        this.#categories.add(totalsPatternOf(row))
+      const category = categoryOf(kind, row)
+      if (category && this.#categories.size < MAX_CATEGORIES) this.#categories.add(category)
       yield this.#fittedRecordOf(row)
     }
   }
@@ -155,7 +155,7 @@ export class TableReader {
 
   #extraResultOf(kind: ExtraKind, row: Row): Result | undefined {
     const { extraRows } = this.#options.form
-    const isCategory = kind === 'totals' && this.#categories.has(totalsPatternOf(row))
+    const isCategory = this.#categories.has(categoryOf(kind, row) ?? '')
     if (extraRows === undefined && isCategory) return this.#fittedRecordOf(row)
     if (extraRows === undefined) return extraRowError(kind, row, this.#layout.names.length)
     if (extraRows === 'load') return this.#fittedRecordOf({ ...row, cells: this.#width.pad(row) })

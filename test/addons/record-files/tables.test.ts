@@ -202,6 +202,7 @@ test.each([
   ['test,value,flag\nHDL,52,normal\nLDL,131,high\nTotal cholesterol,212,\n', 3],
   ['id,refund\n1,partial\n2,total', 2],
   ['week,age,n\n1,old,4\n1,Total,4\n2,old,6\n2,Total,6\n', 4],
+  ['""\nann\nbob\n', 2],
   ['kind\tWhy, or why not?\tn\n"Academic, private"\tNo time\t51\nMedia\tToo costly\t52\n', 2],
   ['country,2022,2023\nNorway,5.4,5.5\nItaly,59.0,58.9\n', 2],
   ['name,city,age\nAnn,Oslo,unknown\nBob,Rome,31\nCy,Bern,45\nDee,Graz,28\n', 4],
@@ -235,14 +236,17 @@ test.each([
   'name,city,\nAnn,Oslo,1\nBob,Rome,2\nCy,Bern,3\n',
   'Sales report\n\nid,name,n\n1,Ann,10\n2,Bob,20\n',
   '# x,y\n1,2\n3,4\n',
-])('reads %j alike with CR CR LF, and with "" as its empty line', async (content) => {
+  'name,city,\nAnn,Oslo,vip\nBob,Rome,7\nCy,Bern,8\n',
+])('reads %j alike with doubled line ends, and with "" as its empty line', async (content) => {
   const withoutLines = async (form: string) => (await valuesOf(form)).replaceAll(/\d+/g, 'N')
   const expected = await withoutLines(content)
   expect(await withoutLines(content.replaceAll('\n', '\r\r\n'))).toBe(expected)
+  expect(await withoutLines(content.replaceAll('\n', '\n\n'))).toBe(expected)
   expect(await withoutLines(content.replace('\n\n', '\n""\n'))).toBe(expected)
 })
 
 test.each<[string, RecordForm, string]>([
+  ['k,n\na,1\nTotal,1\nc,4\nTotal,5\n', {}, 'looks like a row of totals'],
   ['week,age,n\n1,old,4\n1,Total,4\n', {}, 'The row with "Total" looks like'],
   ['week,age,n\n1,old,4\n1,Total,4\n2,old,6\n,Total,10\n', {}, 'looks like a row of totals'],
   ['Ann,2001,2002\nBob,1990,1995', {}, 'may be data'],
