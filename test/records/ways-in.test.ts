@@ -176,6 +176,33 @@ test('encoded data is refused if its schema ID is not that of this registry', as
   expect(await bench.records(topic)).toEqual([])
 })
 
+test('outside a seed, encoded data needs its ID if the subject has several versions', async () => {
+  const { topic } = await bench.create({ partitions: 1, value: 'id.avsc' })
+  const subject = `${topic}-value`
+  const headers = { 'content-type': 'application/json' }
+  const url = bench.kafka.schemaRegistryUrl
+  await fetch(`${url}/config/${subject}`, {
+    method: 'PUT',
+    headers,
+    body: '{"compatibility":"NONE"}',
+  })
+  const id = await bench.register(subject, 'long.avsc')
+  const send = (schema: object) =>
+    bench.samsa(['produce', topic, '--json'], {
+      pipe: JSON.stringify({
+        value: { base64: 'Dg==' },
+        valueSchema: { ...schema, encoded: true },
+      }),
+    })
+  for (const schema of [{}, { version: 2 }, { subject, version: 2 }, { subject, id: 999 }])
+    expect((await send(schema)).error).toMatch(/several\s+versions.*samsa\s+seed/s)
+  expect(await bench.records(topic)).toEqual([])
+  for (const schema of [{ id }, { subject, version: 2, id }])
+    expect((await send(schema)).code).toBe(0)
+  const bytes = `${id.toString(16).padStart(10, '0')}0e`
+  expect((await bench.records(topic)).map(({ value }) => hex(value))).toEqual([bytes, bytes])
+})
+
 test("--generate encodes the key field with the topic's subject", async () => {
   const { topic } = await bench.create({ partitions: 1, key: 'long.avsc', value: 'id.avsc' })
   await bench.samsa(['produce', topic, '--generate', '1', '--key-field', 'id', '--set', 'id=7'])

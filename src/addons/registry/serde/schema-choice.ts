@@ -27,6 +27,8 @@ export interface SchemaSelector {
   readonly message?: string | undefined
   /** The schema with which `samsa consume` has decoded the record, possibly in another registry. */
   readonly decodedWith?: { readonly id: number; readonly type: unknown; readonly name: unknown }
+  /** Whether the data is already encoded, so that the schema cannot check it. */
+  readonly isEncoded?: true
 }
 
 /** Its functions return the bytes to store, or throw InvalidRecord. */
@@ -35,6 +37,8 @@ export interface ContentWriter {
   encodeNative?(value: unknown): Buffer
   /** Undefined if an option has chosen the schema. In a seed, the ID is 0 until it is applied. */
   readonly registered?: { readonly id: number }
+  /** Set for `isEncoded` outside a seed, if the subject has several versions. */
+  readonly hasOtherVersions?: boolean | undefined
 }
 
 export function subjectOf(topic: string, part: Part): string {
@@ -61,6 +65,7 @@ export function chooseSchema(
     version: version ?? base.version,
     message: typeof message === 'string' ? message : base.message,
     ...(hasId && { decodedWith: { id, type, name: message ?? name } }),
+    ...(schema.encoded === true && { isEncoded: true }),
   }
 }
 
@@ -94,7 +99,8 @@ export function unencodedAdvice(part: Part): string {
   return `To store it unchanged, give the record "${part}Schema": null`
 }
 
-function withSchemaId({ json, schema }: Content, { registered }: ContentWriter): Buffer | string {
+function withSchemaId({ json, schema }: Content, writer: ContentWriter): Buffer | string {
+  const { registered, hasOtherVersions } = writer
   const base64 = /^\{\s*"base64"\s*:\s*"([\w+/=]*)"\s*\}$/.exec(json ?? '')?.[1]
   if (base64 === undefined) return 'Expected {"base64": "..."} with "encoded": true.'
   if (registered === undefined) return 'It is already encoded, so no option can change its schema.'
@@ -102,6 +108,13 @@ function withSchemaId({ json, schema }: Content, { registered }: ContentWriter):
   const { subject, id = registered.id } = schema!
   if (subject === undefined && registered.id !== 0 && id !== registered.id)
     return `It is encoded with schema ${JSON.stringify(id)}, which this registry does not have.`
+  // An export numbers its versions from 1, so a version can be another schema in this registry.
+  if (hasOtherVersions && schema!.id !== registered.id) {
+    return (
+      'It is already encoded, and no schema ID says which of the several versions of its ' +
+      "subject it has. Load an export with 'samsa seed'."
+    )
+  }
   return Buffer.concat([idPrefix(registered.id), Buffer.from(base64, 'base64')])
 }
 

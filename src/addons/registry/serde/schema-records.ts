@@ -44,6 +44,7 @@ export interface RecordWriter {
 
 export interface SelectedWriter extends RecordWriter {
   readonly registered: RegisteredSchema
+  readonly hasOtherVersions?: boolean | undefined
 }
 
 export interface RecordOptions extends CodecOptions {
@@ -113,12 +114,15 @@ export class SchemaRecords {
     version,
     message,
     decodedWith,
+    isEncoded,
   }: SchemaSelector): Promise<SelectedWriter> {
     const own =
       decodedWith && (await this.registry.currentSchema(decodedWith.id, subject).catch(ifUnknown))
     const fits = own && own.schema.type === decodedWith.type && hasName(own, decodedWith.name)
     const registered = fits ? own : await this.registry.version(subject, version)
-    return { ...this.writer(registered, message), registered }
+    const hasOtherVersions =
+      isEncoded && (await this.registry.versions(subject, { withDeleted: true })).length > 1
+    return { ...this.writer(registered, message), registered, hasOtherVersions }
   }
 
   /** Decodes a key or value that has the ID of this schema. Throws InvalidRecord. */
