@@ -174,7 +174,8 @@ function checkingDecoder(registered: RegisteredSchema, options: RecordOptions): 
     isLossy = false
     const { name, value } = decode(bytes, header)
     const isRounded = type === 'JSON' && !options.keepsNumbers && hasRoundedNumber(value)
-    const again = isLossy || isRounded ? undefined : encoded(name, value)
+    // In a record, null stands for a tombstone or for no key.
+    const again = isLossy || isRounded || value === null ? undefined : encoded(name, value)
     // A key's bytes are its identity. With its ID in a header, it gets other bytes in any case.
     const isFaithful =
       again !== undefined && (!isKey || header !== undefined || again.equals(bytes))
