@@ -20,11 +20,15 @@ interface ExportedRecords {
   readonly hasSubject: Readonly<Record<Part, boolean>>
   /** Receives the keys and values that stay bytes. */
   readonly undecoded: SchemaEvidence
+  /** Describes the first record that has a schema ID and stays bytes, for each part. */
+  readonly firstUndecoded: { [Name in Part]?: string }
+  /** Receives the parts that get a new schema ID when they are seeded. */
+  readonly withSchema: Set<Part>
 }
 
 /** Returns one line per record. Keys and values that cannot be decoded are kept as bytes. */
 export async function recordLines(
-  { name: topic, hasSubject, undecoded }: ExportedRecords,
+  { name: topic, hasSubject, undecoded, firstUndecoded, withSchema }: ExportedRecords,
   records: readonly ConsumedRecord[],
   schemas: SchemaExport | undefined,
   hasLongs: (part: Part) => Promise<boolean>,
@@ -42,17 +46,21 @@ export async function recordLines(
       const bytes = record[part]
       if (bytes === null) continue
       const header = schemaHeader(headers, part)
-      const hasId = schemaKeyOf(bytes, header) !== undefined
-      if (hasId)
+      const id = schemaKeyOf(bytes, header)
+      if (id !== undefined)
         decoded[part] = await schemas?.decode(`${topic}-${part}`, bytes, header, part === 'key')
       const mayBeLong = bytes.length === LONG_BYTES && !header && !hasSubject[part]
       if (decoded[part] && mayBeLong && (await hasLongs(part))) decoded[part] = undefined
       if (decoded[part] !== undefined) {
         // Seeding puts the new schema ID in front of the data, so the header would be wrong.
         headers = headers.filter((each) => each.key !== SCHEMA_HEADERS[part])
+        withSchema.add(part)
         continue
       }
       undecoded.add(part, bytes, header)
+      if (id !== undefined && undecoded.has(part))
+        firstUndecoded[part] ??=
+          `at offset ${record.offset} of partition ${partition}, with schema ID ${id}`
       // Seeding would encode text with the topic's schema, but it never encodes base64.
       if (hasSubject[part]) decoded[part] = { json: base64Of(bytes) }
     }

@@ -15,8 +15,8 @@ import { TopicRequests } from '../../client/admin/topic-requests.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { validateTopicConfig } from '../../config/topic.ts'
 import type { RegistryClient } from '../registry/serde/index.ts'
+import type { Part } from '../registry/serde/schema-choice.ts'
 import { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
-import { schemaHeader, schemaKeyOf } from '../registry/serde/wire.ts'
 import { listGroups } from '../../client/admin/groups.ts'
 import { exportAcls } from './export-acls.ts'
 import { type AppendToFile, ExportedFiles } from './export-files.ts'
@@ -36,6 +36,8 @@ export interface ExportOptions {
   readonly registry: RegistryClient | undefined
   /** Whether records may keep schema IDs without their schemas. */
   readonly isRaw?: boolean
+  /** Whether the user has named the registry. Otherwise `--raw` turns it off. */
+  readonly isRegistryNamed?: boolean
   readonly append: AppendToFile
   readonly warn: (message: string) => void
   /** Called after each topic has been read. */
@@ -153,7 +155,7 @@ interface SourceTopic {
   readonly placement: KeyPlacement
 }
 
-interface RunningExport extends Pick<ExportOptions, 'warn' | 'isRaw'> {
+interface RunningExport extends Pick<ExportOptions, 'warn' | 'isRaw' | 'isRegistryNamed'> {
   readonly client: Client
   readonly files: ExportedFiles
   readonly schemas: SchemaExport | undefined
@@ -162,7 +164,7 @@ interface RunningExport extends Pick<ExportOptions, 'warn' | 'isRaw'> {
 /** Returns the number of records. Updates `config`, `positions` and `placement` to match them. */
 async function writeRecords(
   source: SourceTopic,
-  { client, files, schemas, warn, isRaw }: RunningExport,
+  { client, files, schemas, warn, isRaw, isRegistryNamed }: RunningExport,
 ): Promise<number> {
   const { name, config, ranges, reader, hasSubject, positions, placement } = source
   const needsKey = String(config.get('cleanup.policy') ?? '').includes('compact')
@@ -173,8 +175,9 @@ async function writeRecords(
     (guesses[part] ??= guessLongs(name, part, readAll(), schemas!))
   let count = 0
   let keyless = 0
-  let hasKeyIds = false
   const undecoded = new SchemaEvidence(name)
+  const firstUndecoded: { [Name in Part]?: string } = {}
+  const topic = { name, hasSubject, undecoded, firstUndecoded, withSchema: new Set<Part>() }
   for (const range of ranges) {
     for await (const read of reader.read(range)) {
       for (const record of read) checkSize(name, record)
@@ -183,20 +186,16 @@ async function writeRecords(
         config.set(key, value)
         raised.add(key)
       }
-      const topic = { name, hasSubject, undecoded }
       files.addLines(name, await recordLines(topic, records, schemas, hasLongs))
       advance(positions[range.partition]!, records)
-      for (const { key, headers } of records) {
-        if (key === null) continue
-        placement.add(key, range.partition, ranges.length)
-        hasKeyIds ||= hasSubject.key && schemaKeyOf(key, schemaHeader(headers, 'key')) !== undefined
-      }
+      for (const { key } of records)
+        if (key !== null) placement.add(key, range.partition, ranges.length)
       count += records.length
       keyless += read.length - records.length
     }
   }
   warnOfKeyless(name, keyless, warn)
-  if (hasKeyIds) warnOfMoves(source, warn)
+  if (topic.withSchema.has('key')) warnOfMoves(source, warn)
   for (const key of raised) {
     warn(
       `Setting ${key}=${config.get(key)} for topic ${name} in the seed, because the topic would ` +
@@ -204,14 +203,17 @@ async function writeRecords(
     )
   }
   if (undecoded.part === undefined || isRaw) return count
+  const first = firstUndecoded[undecoded.part]
+  const rawOptions = isRegistryNamed ? '--raw' : '--raw --schema-registry URL'
   throw new StartFailure(
     schemas === undefined
       ? `Nothing was exported, because the ${undecoded.part}s of topic ${name} have schema IDs. ` +
           'Run samsa export with --schema-registry URL to include the schemas, or with --raw.'
       : `Nothing was exported, because the registry cannot decode some ${undecoded.part}s of topic ` +
-          `${name}, whose schema IDs could mean other schemas after seeding. Pass their registry ` +
-          'to samsa export with --schema-registry URL. To keep the bytes of those records, run ' +
-          'samsa export with --raw as well.',
+          `${name}, whose schema IDs could mean other schemas after seeding.` +
+          `${first === undefined ? '' : ` The first is ${first}.`} To export those records as ` +
+          `bytes, and the others with their schemas, add ${rawOptions}. If the topic's producers ` +
+          'use another registry, export with that one.',
   )
 }
 

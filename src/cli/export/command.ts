@@ -96,6 +96,7 @@ export async function runExport(
       topics: await selectTopics(context, client, options),
       maxRecords: Number(max ?? Infinity),
       isRaw: options.raw,
+      isRegistryNamed: options['schema-registry'] !== undefined,
       registry: await registryOf(context, options),
       append: (path, text) => {
         if (signal === undefined) inDirectory(directory, () => staging.append(path, text))
