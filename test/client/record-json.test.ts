@@ -78,7 +78,8 @@ test('keeps the digits of a JSON value', () => {
   expect(value.bytes).toEqual(Buffer.from('{"id":9007199254740993,"p":1.10}'))
 })
 
-test.each(['null', '{"base64":"AA=="}'])('treats %s as data if it was decoded', (json) => {
+test('treats base64 as data if it was decoded', () => {
+  const json = '{"base64":"AA=="}'
   const { value } = parseRecordJson(`{"value":${json},"valueSchema":{"id":1}}`)
   expect(value).toMatchObject({ json, isDecoded: true })
   expect(parseRecordJson(`{"value":${json}}`).value.json).toBeUndefined()

@@ -22,8 +22,8 @@ const DIFFERENCES: Difference[] = [
       typeof value === 'string' && valueSchema === undefined && shape.value !== undefined,
   },
   {
-    reason: "An application's null is never encoded, as in Confluent's serializers.",
-    ways: /fixture|control port/,
+    reason: 'A seed encodes a null whose named schema accepts it, and its bytes must not change.',
+    ways: /seed/,
     applies: (record) =>
       ['key', 'value'].some((part) => record[part] === null && record[`${part}Schema`]),
   },

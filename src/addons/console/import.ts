@@ -10,7 +10,7 @@ import {
   UndeclaredHashError,
 } from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'
-import { parseForm } from '../record-files/form.ts'
+import { hasOnlyValues, type RecordForm, parseForm } from '../record-files/form.ts'
 import { HeldCopies } from '../record-files/held-copies.ts'
 import { fileReader, type ReadOptions } from '../record-files/record-file.ts'
 import { CopyError, copyTargetOf, HashError, TopicCopy } from '../record-files/topic-copy.ts'
@@ -84,7 +84,7 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
   const { format } = options.form
   const nowMs = session.options.clock.now()
   const notices: string[] = []
-  const encoder = importEncoder(session, file.topic, notices)
+  const encoder = importEncoder(session, file.topic, options.form, notices)
   const copy = importCopy(session, file, encoder, notices)
   const schemaTypes = format === 'table' ? await columnTypes(encoder) : undefined
   const warn: Warn = (message, line) => notices.push(`Line ${line}: ${message}`)
@@ -138,13 +138,14 @@ async function chunkParser(session: ClusterSession, file: ImportFile): Promise<C
 function importEncoder(
   { schemas }: ClusterSession,
   topic: string,
+  form: RecordForm,
   notices: string[],
 ): TopicEncoder {
   const { records } = schemas
   return new TopicEncoder({
     topic,
     registry: records ? { open: () => Promise.resolve(records) } : { advice: NO_REGISTRY },
-    linesFormat: 'the format "lines"',
+    linesFormat: hasOnlyValues(form) ? 'the format "lines"' : undefined,
     onTopicSchema: (part) =>
       notices.push(`The ${part}s are encoded with the latest schema of ${subjectOf(topic, part)}.`),
   })

@@ -3,7 +3,7 @@
 import { isObject } from '../../../base/built-in-types.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import type { DumpSource, ParsedField } from '../../client/records/record-json.ts'
-import { type Part, subjectOf } from '../registry/serde/schema-choice.ts'
+import { noSchemaRemedy, type Part, subjectOf } from '../registry/serde/schema-choice.ts'
 import { SchemaEvidence } from '../registry/serde/schema-evidence.ts'
 import { idPrefix, schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
 
@@ -76,10 +76,16 @@ export class UnnamedSchemas {
   }
 }
 
-export function unnamedSchemaProblem(part: Part): string {
+/** A dump does not say whether it was written without a registry, or that lacked the ID. */
+export function unnamedSchemaProblem(record: CopiedRecord, part: Part): string {
+  const { partition = null, source } = record
+  const hasPlace = partition !== null && source?.offset !== undefined
+  const place = hasPlace ? `, at offset ${source.offset} of partition ${partition}` : ''
   return (
-    `The ${part} seems to have a schema ID, but the dump does not say which schema it stands ` +
-    "for. Write the dump again, and add --raw --schema-registry URL to 'samsa consume --json'."
+    `The ${part} seems to have a schema ID (${sourceSchemaOf(record, part)!.key}${place}), but the ` +
+    "dump does not say which schema it stands for. If the source's registry lacks that ID, " +
+    `remove the line, or ${noSchemaRemedy(part)} to keep its bytes. If the dump was written ` +
+    "without a registry, add --raw --schema-registry URL to 'samsa consume --json'."
   )
 }
 

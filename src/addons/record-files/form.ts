@@ -164,3 +164,8 @@ function encodingNamed(label: string): string | undefined {
     return undefined
   }
 }
+
+/** Whether the file has nothing but the values, which the format lines would store unchanged. */
+export function hasOnlyValues({ format, keyField }: RecordForm): boolean {
+  return format === 'values' && keyField === undefined
+}

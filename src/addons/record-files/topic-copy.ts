@@ -65,7 +65,7 @@ export class HashError extends CopyError {}
 
 /** A dump has few schemas, but its lines can name anything. */
 const MAX_SCHEMAS = 1000
-const RAW_ADVICE = 'To keep the bytes unchanged, run samsa produce with --raw.'
+const RAW_ADVICE = 'To keep the bytes of all records unchanged, run samsa produce with --raw.'
 
 /** All methods expect records that have a `source`. */
 export class TopicCopy {
@@ -226,6 +226,7 @@ export class TopicCopy {
       const problem = `The ${part} has a schema ID from another cluster.`
       throw new CopyError(`${problem} ${registryAdvice} ${RAW_ADVICE}`)
     }
+    if (record[part].schema === null) return
     const name = this.#claimNameOf(record, part)
     const isClaimed = name
       ? this.#claims.get(name)!(record[part].bytes!)
@@ -234,7 +235,7 @@ export class TopicCopy {
     const problem =
       name === undefined && idOfLong(record, part) !== undefined
         ? `The ${part} may be a long or have a schema ID. ${registryAdvice}`
-        : unnamedSchemaProblem(part)
+        : unnamedSchemaProblem(record, part)
     throw new CopyError(`${problem} ${RAW_ADVICE}`)
   }
 

@@ -30,7 +30,7 @@ export class CopiedSchemas {
       if (!field.isDecoded && (this.#rawParts.includes(part) || field.schema === null)) continue
       const advice = `To keep the bytes unchanged, set ${part}Schema: null for the topic.`
       if (this.#unnamed.isIn(record, part, this.#claims(record, part)))
-        throw new ImportFormatError(`${unnamedSchemaProblem(part)} ${advice}`, record.line)
+        throw new ImportFormatError(`${unnamedSchemaProblem(record, part)} ${advice}`, record.line)
       const { key, fingerprint } = sourceSchemaOf(record, part) ?? {}
       if (fingerprint === undefined) continue
       const selector = this.#catalog.selectorOf(fingerprint, subjectOf(this.#topic, part))

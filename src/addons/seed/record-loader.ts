@@ -15,13 +15,15 @@ import {
   chooseSchema,
   encodeContent,
   type Part,
+  PARTS,
+  reasonFor,
   unencodedAdvice,
 } from '../registry/serde/schema-choice.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import type { CopiedSchemas } from './copied-schemas.ts'
 import type { Field } from './field.ts'
 import type { Formats } from './compatibility.ts'
-import { type FileRecord, recordOfJson } from '../record-files/file-record.ts'
+import { type FileRecord, NO_FIELD, recordOfJson } from '../record-files/file-record.ts'
 import type { SeedFolder } from './folder.ts'
 import { isGenerated, readGenerated } from './generated-source.ts'
 import { HeapBudget, LARGER_HEAP } from './heap-limits.ts'
@@ -230,7 +232,8 @@ export class RecordLoader {
     return this.#encodeRecord(entry, rules, ownSchema)
   }
 
-  #encodeRecord(given: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
+  #encodeRecord(read: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
+    const given = this.#withEncodedNulls(read, rules)
     const origin = this.#originOf(given, rules)
     const entry = rules.copiedSchemas.named(given)
     const { key, value, headers, partition, timestamp, isRelative } = entry
@@ -249,6 +252,24 @@ export class RecordLoader {
       ...(origin && { origin }),
     }
     check(entry, record, rules, this.#nowMs)
+    return record
+  }
+
+  /**
+   * The exports and dumps of 0.12.0 have an encoded null as null with its schema, and a seed must
+   * keep its bytes. A dump that names its registry is newer, and has such a null as bytes.
+   */
+  #withEncodedNulls(read: FileRecord, rules: TopicRules): FileRecord {
+    let record = read
+    for (const part of PARTS) {
+      if (!read[part].isNullWithSchema || read.source?.registry !== undefined) continue
+      const field = { ...read[part], json: 'null', isDecoded: true }
+      const alone = { ...read, key: NO_FIELD, value: NO_FIELD, [part]: field }
+      const entry = rules.copiedSchemas.named(alone)
+      const encoder = this.#encoderOf(entry, part, rules[SCHEMA_FIELDS[part]])!
+      if (typeof encodeContent(entry[part], encoder, false) !== 'string')
+        record = { ...record, [part]: field }
+    }
     return record
   }
 
@@ -315,11 +336,13 @@ function encode(entry: FileRecord, part: Part, encoder: Encoder): Buffer {
   const result = encodeContent(entry[part], encoder, entry.isText)
   if (typeof result !== 'string') return result
   const { subject } = encoder.schema
-  const advice = entry[part].schema === undefined ? ` ${unencodedAdvice(part)}.` : ''
+  const forTopic = `set ${SCHEMA_FIELDS[part]}: null for the topic`
+  const advice =
+    entry[part].schema === undefined ? unencodedAdvice(part, entry[part], forTopic) : ''
   return fail(
     entry,
     part,
-    `The ${part} does not match the schema of ${subject}. ${result}${advice}`,
+    `The ${part} does not match the schema of ${subject}. ${reasonFor(part, result)}${advice}`,
   )
 }
 

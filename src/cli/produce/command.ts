@@ -1,7 +1,7 @@
 // `samsa produce TOPIC` sends each line of standard input as a record. Each chunk of input is sent
 // immediately, so typed lines arrive at once. The next chunk is read only after the brokers have
 // acknowledged it, so a large file needs little memory.
-import type { RecordForm } from '../../addons/record-files/form.ts'
+import { hasOnlyValues, type RecordForm } from '../../addons/record-files/form.ts'
 import { type Partitioner, PARTITIONERS } from '../../client/partitioner.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { echoInto } from '../../platform/shell.ts'
@@ -134,12 +134,13 @@ export async function produce(context: CommandContext, words: readonly string[])
   const mayBeDump = options.json || form?.format === 'records'
   const hasTimes = options.json || hasOwnTimestamps(form) || generation?.startMs !== undefined
   const generatesKeys = generation?.keyField !== undefined
+  const fitsLines = form ? hasOnlyValues(form) : readsLines && !options.json
   const placeRecord = recordOptions(options)
   const sending = senderOptions(context, options, generation ? 'record' : 'line')
   const stop = new DeferredStop(context)
   const use = async (client: Client): Promise<number> => {
     const schemas = { topic, options, impliedRegistry, mayBeDump, isChecked: file !== undefined }
-    const encoders = await openEncoders(context, { ...schemas, generatesKeys })
+    const encoders = await openEncoders(context, { ...schemas, generatesKeys, fitsLines })
     const applyOptions = await withFixedKey(placeRecord, options.key, encoders)
     const outcome: ReadOutcome = {}
     const send = async (input: Batches, preview?: Batches, apply = applyOptions) => {

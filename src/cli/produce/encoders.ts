@@ -45,6 +45,8 @@ interface Settings {
   readonly impliedRegistry: string | undefined
   /** Whether the input can be a dump, whose records bring their own schemas. */
   readonly mayBeDump?: boolean
+  /** Whether `--format lines` would send the same keys and values without their schemas. */
+  readonly fitsLines?: boolean
   /** Whether the input is checked first, so that no schema must be registered until it passes. */
   readonly isChecked?: boolean
   /** Whether the generator takes the keys from a field, and so needs their schema in advance. */
@@ -81,7 +83,7 @@ export async function openEncoders(context: CommandContext, settings: Settings):
   const encoder = new TopicEncoder({
     topic,
     registry: { open: () => Promise.resolve(new formats.SchemaRecords(registry)) },
-    linesFormat: impliedRegistry === undefined ? undefined : '--format lines',
+    linesFormat: impliedRegistry !== undefined && settings.fitsLines ? '--format lines' : undefined,
     fixed,
     onTopicSchema: (part, { registered }) => checkRules(source, subjectOf(topic, part), registered),
   })

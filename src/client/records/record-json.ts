@@ -47,6 +47,8 @@ export interface DumpSource {
   readonly valueSchema?: string | null | undefined
   /** The record's `topic` field. It is set only by the parser. */
   readonly topic?: string | undefined
+  /** The record's `offset` field, for messages. It is set only by the parser. */
+  readonly offset?: number | undefined
 }
 
 /** A record to format. Fields that are undefined are omitted. */
@@ -193,17 +195,21 @@ export interface ParsedField {
    */
   readonly bytes: Uint8Array | null
   /**
-   * The JSON text to encode if a schema applies. Undefined for null and for base64 bytes, unless
+   * The JSON text to encode if a schema applies. Undefined for null, and for base64 bytes unless
    * `isDecoded` is true.
    */
   readonly json: string | undefined
   /**
-   * True if the record has this field and names a schema for it, as after `samsa consume --json`
+   * True if the field is not null and the record names a schema for it, as after `samsa consume --json`
    * has decoded it. `bytes` are then not the bytes to store.
    */
   readonly isDecoded: boolean
   /** The record's `keySchema` or `valueSchema`. Null stands for no schema. */
   readonly schema?: RecordSchema | null | undefined
+  /** Whether the record's format has `keySchema` and `valueSchema`. */
+  readonly mayNameSchema?: boolean | undefined
+  /** True if the record names a schema, and has this field as null. */
+  readonly isNullWithSchema?: boolean
 }
 
 export interface ParsedRecord {
@@ -269,7 +275,7 @@ export function parseRecordJson(text: string): ParsedRecord {
 }
 
 /** Ignores unknown members, which a later release may add. */
-function parseSource({ source, topic }: Record<string, unknown>): DumpSource | undefined {
+function parseSource({ source, topic, offset }: Record<string, unknown>): DumpSource | undefined {
   if (source === undefined) return undefined
   const {
     cluster = null,
@@ -286,8 +292,15 @@ function parseSource({ source, topic }: Record<string, unknown>): DumpSource | u
     isOptionalText(keySchema) &&
     isOptionalText(valueSchema)
   ) {
-    const name = typeof topic === 'string' ? topic : undefined
-    return { cluster: cluster ?? null, partitions, registry, keySchema, valueSchema, topic: name }
+    return {
+      cluster: cluster ?? null,
+      partitions,
+      registry,
+      keySchema,
+      valueSchema,
+      topic: typeof topic === 'string' ? topic : undefined,
+      offset: isInteger(offset) ? offset : undefined,
+    }
   }
   // The line is more likely other data, which has its own field of this name.
   throw new RecordJsonError(
@@ -350,7 +363,9 @@ function parseField(
   const schema = parseRecordSchema(record[field], (why) => {
     throw new RecordJsonError('invalid', `${field}: ${why}`, field)
   })
-  const isDecoded = name in record && isObject(schema)
+  if (record[name] === null && isObject(schema))
+    return { bytes: null, json: undefined, isDecoded: false, schema, isNullWithSchema: true }
+  const isDecoded = value !== null && isObject(schema)
   if (!isDecoded && (value === null || isBase64(value))) {
     return { bytes: parseBytes(value, name), json: undefined, isDecoded, schema }
   }
@@ -364,11 +379,17 @@ function parseField(
     )
   }
   if (typeof value === 'string') {
-    return { bytes: parseBytes(value, name), json: JSON.stringify(value), isDecoded, schema }
+    return {
+      bytes: parseBytes(value, name),
+      json: JSON.stringify(value),
+      isDecoded,
+      schema,
+      mayNameSchema: true,
+    }
   }
   // JSON.parse has rounded large numbers, so the text is taken from the source.
   const json = memberText(text, name)
-  return { bytes: Buffer.from(json), json, isDecoded, schema }
+  return { bytes: Buffer.from(json), json, isDecoded, schema, mayNameSchema: true }
 }
 
 /** Turns the numbers and booleans among the header values into strings, with all their digits. */

@@ -53,7 +53,7 @@ export async function encodeRecords(
         checkMessage(content, encoder.schemaOf(part, content)?.schema.type)
         const given = record[part]
         const source = given instanceof JsonSource ? given.text : undefined
-        const replaced = encoder.encodePart(part, content) ?? source
+        const replaced = encoder.encodePart(part, { ...content, mayNameSchema: true }) ?? source
         if (replaced !== undefined) encoded[i] = { ...encoded[i]!, [part]: replaced }
       } catch (error) {
         if (!(error instanceof EncodingError)) throw error

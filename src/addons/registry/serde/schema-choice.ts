@@ -17,6 +17,8 @@ export interface Content {
   readonly native?: unknown
   /** The record's `keySchema` or `valueSchema`. Null stands for no schema. */
   readonly schema?: RecordSchema | null | undefined
+  /** Whether the record's format has these two fields. */
+  readonly mayNameSchema?: boolean | undefined
 }
 
 export interface SchemaSelector {
@@ -94,9 +96,22 @@ export function encodeContent(
   return problem!
 }
 
-/** Says how to store a key or value that the topic's schema rejects. */
-export function unencodedAdvice(part: Part): string {
-  return `To store it unchanged, give the record "${part}Schema": null`
+/** Words a reason of `encodeContent` for the part. The formats call any datum "the value". */
+export function reasonFor(part: Part, reason: string): string {
+  return reason.replace(/^The value\b/, `The ${part}`)
+}
+
+/**
+ * Says how to store a key or value that the topic's schema rejects. `otherRemedy` is for a format
+ * whose records cannot name a schema.
+ */
+export function unencodedAdvice(part: Part, content: Content, otherRemedy?: string): string {
+  const remedy = content.mayNameSchema ? noSchemaRemedy(part) : otherRemedy
+  return remedy === undefined ? '' : ` To store it unchanged, ${remedy}.`
+}
+
+export function noSchemaRemedy(part: Part): string {
+  return `give the record "${part}Schema": null`
 }
 
 function withSchemaId({ json, schema }: Content, writer: ContentWriter): Buffer | string {

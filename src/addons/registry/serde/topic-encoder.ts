@@ -7,6 +7,7 @@ import { chooseSchema, type Content, type ContentWriter, encodeContent } from '.
 import {
   type Part,
   PARTS,
+  reasonFor,
   type SchemaSelector,
   subjectOf,
   unencodedAdvice,
@@ -23,7 +24,7 @@ export interface TopicEncoderOptions {
   readonly topic: string
   /** Without a registry, `advice` is the error for a record that names its schema. */
   readonly registry: { readonly open: () => Promise<SchemaRecords> } | { readonly advice: string }
-  /** Names the format that stores each line unchanged, if the user can choose it. */
+  /** Names the format that stores each line unchanged, if it could read the same input. */
   readonly linesFormat?: string | undefined
   /** The writers that the user has chosen for all records, even those that name their schema. */
   readonly fixed?: ByPart<Writer>
@@ -138,9 +139,10 @@ export class TopicEncoder {
     const result = encodeContent(content, writer, isText)
     if (typeof result !== 'string') return result
     const { linesFormat } = this.#options
-    const orLines = linesFormat === undefined ? '' : `, or use ${linesFormat}`
-    const advice = writer === this.#ofTopic[part] ? ` ${unencodedAdvice(part)}${orLines}.` : ''
-    throw new EncodingError(`The ${part} does not match its schema.`, new Error(result + advice))
+    const useLines = linesFormat && `use ${linesFormat}`
+    const advice = writer === this.#ofTopic[part] ? unencodedAdvice(part, content, useLines) : ''
+    const reason = new Error(reasonFor(part, result) + advice)
+    throw new EncodingError(`The ${part} does not match its schema.`, reason)
   }
 
   /** Returns null if the content has no schema, and undefined if a lookup is needed. */
