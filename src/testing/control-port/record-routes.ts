@@ -74,7 +74,12 @@ export const recordRoutes: readonly Route[] = [
       const { path, query, signal } = request
       const wanted = criteriaFrom(request)
       const options = { signal, ...timeoutIn(wanted['timeoutMs']) }
-      const isMatch = (record: KafkaRecord): boolean => matchesRecord(record, wanted)
+      const { key } = wanted
+      const { records } = fixtureOf(kafka)
+      const keyBytes =
+        typeof key === 'string' ? await records.encodedKey(path['topic']!, key) : undefined
+      const isMatch = (record: KafkaRecord): boolean =>
+        hasKey(record, key, keyBytes) && matchesRecord(record, wanted)
       const { matches, shortfall, counted } = nthMatch(
         path['topic']!,
         isMatch,
@@ -142,9 +147,15 @@ function criteriaFrom({ body, bodyText }: ControlRequest): Readonly<Record<strin
   return wanted
 }
 
+/** A key with a schema can be written in another way than it is decoded, such as with spaces. */
+function hasKey(record: KafkaRecord, key: unknown, encoded: Uint8Array | undefined): boolean {
+  if (key === undefined || record.key === key) return true
+  const stored = record.keyBytes()
+  return encoded !== undefined && stored !== null && Buffer.compare(stored, encoded) === 0
+}
+
 function matchesRecord(record: KafkaRecord, wanted: Readonly<Record<string, unknown>>): boolean {
-  const { key, value, headers } = wanted
-  if (key !== undefined && record.key !== key) return false
+  const { value, headers } = wanted
   if (value !== undefined && record.value !== value) return false
   if (headers !== undefined && !containsFields(record.headers, headers)) return false
   try {
