@@ -35,9 +35,10 @@ export class CopiedSchemas {
       if (fingerprint === undefined) continue
       const selector = this.#catalog.selectorOf(fingerprint, subjectOf(this.#topic, part))
       if (selector === undefined) {
+        const withRaw = `${advice} Then write the dump again with 'samsa consume --json --raw'.`
         throw new ImportFormatError(
           `The seed does not have the schema of the ${part}, which is schema ${key} in the ` +
-            `source. Add it under schemas in seed.yaml.${field.isDecoded ? '' : ` ${advice}`}`,
+            `source. Add it under schemas in seed.yaml. ${field.isDecoded ? withRaw : advice}`,
           record.line,
         )
       }
