@@ -20,7 +20,7 @@ export interface Target extends TopicShape {
 }
 
 interface CommandInput {
-  readonly pipe?: string
+  readonly pipe?: string | Uint8Array
   /** Standard input, if it is redirected from a file. */
   readonly file?: string
   /** The files of the folder /seed. */

@@ -141,7 +141,6 @@ test('text that starts with a schema ID is not encoded again', async () => {
 
 test.each([
   ['text.avsc', 'ann', '06616e6e'],
-  ['text.avsc', '"ann"', '06616e6e'],
   ['text.avsc', '7', '0237'],
   ['text.avsc', '[eu]', '085b65755d'],
   ['long.avsc', '7', '0e'],
@@ -157,6 +156,69 @@ test.each([
   const bytes = (await bench.register(schema, schema)).toString(16).padStart(10, '0') + payload
   const stored = (await bench.records(topic)).flatMap(({ key, value }) => [hex(key), hex(value)])
   expect(stored).toEqual(Array(6).fill(bytes))
+})
+
+test.each(['"Hi"', '"Hi" she said', '[2026-01-01] INFO', '{"a":1}', 'null'])(
+  'a string subject keeps the plain line %s, as in a seed',
+  async (text) => {
+    const { topic } = await bench.create({ partitions: 1, key: 'text.avsc', value: 'text.avsc' })
+    await bench.samsa(['produce', topic, '-k', '|'], { pipe: `${text}|${text}` })
+    await bench.samsa(['produce', topic, '--key', text], { pipe: text })
+    const stored = await bench.kafka.records(topic)
+    expect(stored.flatMap((one) => [one.decodedKey(), one.decoded()])).toEqual(Array(4).fill(text))
+  },
+)
+
+test('with a schema option, a plain line is JSON if it can be, and null is a tombstone', async () => {
+  const { topic } = await bench.create({ partitions: 1, key: 'text.avsc', value: 'text.avsc' })
+  const options = ['--schema-registry', bench.kafka.schemaRegistryUrl, '--key-schema', 'latest']
+  const pipe = '"ann"|"Hi"\nnull|[2026] INFO\nbob|null\n'
+  await bench.samsa(['produce', topic, '-k', '|', ...options], { pipe })
+  expect((await bench.kafka.records(topic)).map((one) => [one.key, one.decoded()])).toEqual([
+    ['ann', 'Hi'],
+    [null, '[2026] INFO'],
+    ['bob', null],
+  ])
+})
+
+test.each(['caf\xe9|v', 'k|caf\xe9'])('a schema rejects the Latin-1 line %s', async (line) => {
+  const { topic } = await bench.create({ partitions: 1, key: 'text.avsc', value: 'text.avsc' })
+  const pipe = Buffer.from(line, 'latin1')
+  const { error } = await bench.samsa(['produce', topic, '-k', '|'], { pipe })
+  expect(error).toMatch(/not\s+valid\s+UTF-8/)
+  expect(await bench.records(topic)).toEqual([])
+})
+
+test.each([
+  ['id.avsc', '{"id": 7}', '{"id": 8}'],
+  ['long.avsc', ' 7', ' 8'],
+  ['text.avsc', 'ann', '"ann"'],
+] as const)(
+  "the control port's wait finds a key of %s as it was written",
+  async (schema, key, other) => {
+    const { topic } = await bench.create({ partitions: 1, key: schema })
+    await bench.kafka.produce(topic, { key: other, value: 'other' }, { key, value: 'mine' })
+    const response = await fetch(`${bench.controlUrl}/topics/${topic}/wait`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ key, timeoutMs: 2000 }),
+    })
+    expect(await response.json()).toMatchObject({ value: 'mine' })
+  },
+)
+
+test("a seed's error for a decoded dump names --raw", async () => {
+  const { topic } = await bench.create({ partitions: 1, value: 'id.avsc' })
+  await bench.kafka.produce(topic, { value: { id: 7 } })
+  const { out } = await bench.samsa(['consume', topic, '--from-beginning', '--json'])
+  const seed = { 'seed.yaml': 'topics:\n  copy:\n    records: d.jsonl\n', 'd.jsonl': out }
+  const { error } = await bench.samsa(['seed', '/seed', '--dry-run'], { seed })
+  expect(error).toMatch(/valueSchema:\s+null.*consume\s+--json\s+--raw/s)
+  const raw = await bench.samsa(['consume', topic, '--from-beginning', '--json', '--raw'])
+  const advised = { 'seed.yaml': `${seed['seed.yaml']}    valueSchema: null\n`, 'd.jsonl': raw.out }
+  expect(await bench.samsa(['seed', '/seed', '--dry-run'], { seed: advised })).toMatchObject({
+    code: 0,
+  })
 })
 
 test('the refusal of a plain line names --format lines, which stores it', async () => {

@@ -32,7 +32,7 @@ export async function withFixedKey(
 ): Promise<Change> {
   if (text === undefined) return change
   const plain = { timestamp: 0, key: Buffer.from(text), value: null }
-  const line = encodedLine(plain, encoders.topic, undefined)
+  const line = encodedLine(plain, encoders.topic)
   const encoded = (typeof line === 'function' ? await line() : line) ?? plain
   if ('message' in encoded) throw usageFailure(`Invalid value for --key. ${encoded.message}`)
   return (record) => ({ ...change(record), key: encoded.key })

@@ -23,6 +23,7 @@ export interface Input extends Pick<CheckOptions, 'encoders' | 'applyOptions' | 
     readonly json: boolean
     readonly raw: boolean
     readonly 'key-separator': string | undefined
+    readonly 'schema-registry': string | undefined
     readonly partition: string | undefined
   }
   /** The hash that the user has declared for the keys of a dump. */

@@ -1,6 +1,10 @@
-// Encodes the key and value of a plain line of `samsa produce`. With a schema, text that looks like
-// JSON is read as JSON, and other text is a string.
+// Encodes the key and value of a plain line of `samsa produce`, as a seed encodes text. If an option
+// has asked for the schema, the text is first read as JSON.
+import { isUtf8 } from 'node:buffer'
+import { isObject } from '../../../base/built-in-types.ts'
+import { tryParseJson } from '../../../base/exact-json.ts'
 import { asBuffer } from '../../../protocol/records/binary.ts'
+import type { RegisteredSchema } from '../../addons/registry/serde/registry-client.ts'
 import { type Content, type Part, PARTS } from '../../addons/registry/serde/schema-choice.ts'
 import { EncodingError, type TopicEncoder } from '../../addons/registry/serde/topic-encoder.ts'
 import type { ProducerRecord } from '../../client/index.ts'
@@ -8,74 +12,93 @@ import type { ReadRecord } from './deferred-records.ts'
 
 type Contents = Readonly<Record<Part, Content>>
 
-/** The first two tokens of a JSON object or array. A later mistake in the JSON is an error. */
-const STRUCTURE_START = /^\s*(?:\{\s*["}]|\[\s*(?:[[\]{"\d-]|(?:true|false|null)\b))/
-const LITERAL = /^\s*(?:-?\d[\d.eE+-]*|true|false)\s*$/
+interface LineForm {
+  readonly separator?: string | undefined
+  /** Whether --schema-registry is given, which asks for the schema of the values. */
+  readonly hasRegistryOption?: boolean
+}
 
 /**
- * Encodes the key and value, each only if it has a schema. The JSON text `null` then becomes a null
- * key or value. Returns an error if the line does not match its schema, and undefined for an empty
- * line if all values have a schema.
+ * Encodes the key and value, each only if it has a schema. Returns an error if the line does not
+ * match its schema, and undefined for an empty line if all values have a schema.
  */
 export function encodedLine(
   line: ProducerRecord,
   encoder: TopicEncoder,
-  separator: string | undefined,
+  form: LineForm = {},
 ): ReadRecord['record'] {
   const key = encoder.mayEncode('key') ? line.key : null
   const value = encoder.mayEncode('value') ? line.value : null
   if (key === null && value === null) return line
   const contents = { key: contentOf(key), value: contentOf(value) }
-  const encode = () => withEncodedParts(line, contents, encoder, separator)
+  const encode = () => withEncodedParts(line, contents, encoder, form)
   const preparing = encoder.prepare(contents)
   return preparing === undefined ? encode() : () => preparing.then(encode)
 }
 
 function contentOf(bytes: Uint8Array | null): Content {
-  return { json: bytes === null ? undefined : asBuffer(bytes).toString() }
+  return { json: bytes === null ? undefined : JSON.stringify(asBuffer(bytes).toString()) }
 }
 
 function withEncodedParts(
   line: ProducerRecord,
   contents: Contents,
   encoder: TopicEncoder,
-  separator: string | undefined,
+  { separator, hasRegistryOption }: LineForm,
 ): ProducerRecord | Error | undefined {
   const encoded = { ...line }
   for (const part of PARTS) {
     if (!encoder.hasSchema(part, contents[part])) continue
-    const json = contents[part].json!.trim()
-    if (part === 'value' && json === '') {
+    const bytes = asBuffer(line[part]!)
+    if (!isUtf8(bytes)) return new Error(`The ${part} is not valid UTF-8, which its schema needs.`)
+    const text = bytes.toString().trim()
+    const readsJson = encoder.isFixed(part) || (part === 'value' && hasRegistryOption === true)
+    if (part === 'value' && text === '') {
       if (line.key === null) return undefined
-      return new Error('The value is empty. To send a tombstone, write null as the value.')
+      if (readsJson)
+        return new Error('The value is empty. To send a tombstone, write null as the value.')
     }
     try {
-      encoded[part] = json === 'null' ? null : encodedText(contents[part].json!, part, encoder)
+      const ofJson = encodedJson(text, part, encoder, readsJson)
+      encoded[part] =
+        ofJson === undefined ? encoder.encodePart(part, contents[part], true)! : ofJson
     } catch (error) {
       if (!(error instanceof EncodingError)) throw error
-      return lineError(error, contentOf(line.key).json, separator)
+      return lineError(error, line.key, separator)
     }
   }
   return encoded
 }
 
-/** A key such as `[eu]42` or `{user1}:cart` is a string, and so is `7` if its schema wants one. */
-function encodedText(text: string, part: Part, encoder: TopicEncoder): Buffer {
-  const encode = (json: string): Buffer => encoder.encodePart(part, { json }) ?? Buffer.from(text)
-  if (startsAsJson(text)) return encode(text)
-  if (!LITERAL.test(text)) return encode(JSON.stringify(text))
+/** Returns undefined if the line is to be encoded as text. Throws EncodingError. */
+function encodedJson(
+  json: string,
+  part: Part,
+  encoder: TopicEncoder,
+  readsJson: boolean,
+): Buffer | null | undefined {
+  if (!readsJson && !/^[[{]/.test(json)) return undefined
   try {
-    return encode(text)
+    return json === 'null' ? null : encoder.encodePart(part, { json })
   } catch (error) {
     if (!(error instanceof EncodingError)) throw error
-    return encode(JSON.stringify(text))
+    // A JSON Schema without a type would accept an invalid object as a string.
+    const isStructure = /^\{\s*"/.test(json) || Array.isArray(tryParseJson(json))
+    if (isStructure && (readsJson || isUntyped(encoder.schemaOf(part, { json })))) throw error
+    return undefined
   }
 }
 
-function lineError(error: EncodingError, key: string | undefined, separator: string | undefined) {
-  const { message } = key === undefined ? error.reason : error
+function isUntyped(registered: RegisteredSchema | undefined): boolean {
+  if (registered?.schema.type !== 'JSON') return false
+  const root = tryParseJson(registered.schema.canonical)
+  return isObject(root) && root['type'] === undefined
+}
+
+function lineError(error: EncodingError, key: Uint8Array | null, separator: string | undefined) {
+  const { message } = key === null ? error.reason : error
   const advice =
-    separator !== undefined && key !== undefined && isTruncatedJson(key)
+    separator !== undefined && key !== null && isTruncatedJson(asBuffer(key).toString().trim())
       ? ` The key ends at the first ${JSON.stringify(separator)}. Choose a separator that does ` +
         'not occur in the key.'
       : ''
@@ -84,11 +107,6 @@ function lineError(error: EncodingError, key: string | undefined, separator: str
 }
 
 function isTruncatedJson(key: string): boolean {
-  const text = key.trim()
-  const end = ['{}', '[]', '""'].find((pair) => pair[0] === text[0])?.[1]
-  return startsAsJson(text) && !text.endsWith(end!)
-}
-
-function startsAsJson(text: string): boolean {
-  return STRUCTURE_START.test(text) || /^\s*"/.test(text)
+  const end = ['{}', '[]', '""'].find((pair) => pair[0] === key[0])?.[1]
+  return end !== undefined && !key.includes(end, 1)
 }

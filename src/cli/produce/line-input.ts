@@ -22,17 +22,19 @@ const PIECE_BYTES = 16 * 1024
 interface LineOptions {
   readonly json: boolean
   readonly 'key-separator': string | undefined
+  readonly 'schema-registry': string | undefined
 }
 
 /** Yields the records of each chunk of input, for input with one record per line. */
 export async function* lineRecords(
   context: CommandContext,
-  { json, 'key-separator': written }: LineOptions,
+  { json, 'key-separator': written, 'schema-registry': registry }: LineOptions,
   reading: Pick<FileInputOptions, 'encoders' | 'copy' | 'lookUpSizeLimit'>,
 ): AsyncGenerator<Iterable<InputRecord>> {
   const { encoders, lookUpSizeLimit } = reading
   const separator = written && separatorIn(written)
   const textRecord = textRecordParser(separator)
+  const form = { separator, hasRegistryOption: registry !== undefined }
   let line = 0
   let hasKey = false
   const parse = (bytes: Uint8Array, nowMs: number): ReadRecord['record'] => {
@@ -40,7 +42,7 @@ export async function* lineRecords(
     if (json) return jsonRecord(bytes, reading, context.clock)
     const record = textRecord(bytes, nowMs)
     hasKey ||= record.key !== null
-    return encodedLine(record, encoders.topic, separator)
+    return encodedLine(record, encoders.topic, form)
   }
   let sizeLimit: number | undefined
   const longJsonRecord = async (bytes: Uint8Array): Promise<InputRecord['record']> => {
