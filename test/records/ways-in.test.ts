@@ -213,7 +213,7 @@ test("a seed's error for a decoded dump names --raw", async () => {
   const { out } = await bench.samsa(['consume', topic, '--from-beginning', '--json'])
   const seed = { 'seed.yaml': 'topics:\n  copy:\n    records: d.jsonl\n', 'd.jsonl': out }
   const { error } = await bench.samsa(['seed', '/seed', '--dry-run'], { seed })
-  expect(error).toMatch(/valueSchema:\s+null.*consume\s+--json\s+--raw/s)
+  expect(error).toMatch(/valueSchema:\s+null.*--raw.*consume\s+--json/s)
   const raw = await bench.samsa(['consume', topic, '--from-beginning', '--json', '--raw'])
   const advised = { 'seed.yaml': `${seed['seed.yaml']}    valueSchema: null\n`, 'd.jsonl': raw.out }
   expect(await bench.samsa(['seed', '/seed', '--dry-run'], { seed: advised })).toMatchObject({

@@ -35,7 +35,7 @@ export class CopiedSchemas {
       if (fingerprint === undefined) continue
       const selector = this.#catalog.selectorOf(fingerprint, subjectOf(this.#topic, part))
       if (selector === undefined) {
-        const withRaw = `${advice} Then write the dump again with 'samsa consume --json --raw'.`
+        const withRaw = `${advice} Then write the dump again, and add --raw to 'samsa consume --json'.`
         throw new ImportFormatError(
           `The seed does not have the schema of the ${part}, which is schema ${key} in the ` +
             `source. Add it under schemas in seed.yaml. ${field.isDecoded ? withRaw : advice}`,
