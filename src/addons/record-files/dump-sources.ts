@@ -21,6 +21,10 @@ export async function identityOf(client: MetadataClient): Promise<ClusterIdentit
   return { cluster, registry: topics.find(({ errorCode }) => errorCode === errors.NONE)?.topicId }
 }
 
+export function hasSchemaId(record: RecordToDecode): boolean {
+  return (schemaKeyIn(record, 'key') ?? schemaKeyIn(record, 'value')) !== undefined
+}
+
 export class DumpSources {
   readonly #client: MetadataClient
   #identity: ClusterIdentity | undefined
@@ -40,16 +44,14 @@ export class DumpSources {
 
   /** Returns the source of each record: `ofTopic`, with what its schema IDs stand for. */
   async of(ofTopic: DumpSource, records: readonly RecordToDecode[]): Promise<DumpSource[]> {
+    if (!records.some(hasSchemaId)) return records.map(() => ofTopic)
+    this.#identity ??= await identityOf(this.#client)
+    const withRegistry = { ...ofTopic, registry: this.#identity.registry }
+    if (this.#fingerprints === undefined) return records.map(() => withRegistry)
     const sources: DumpSource[] = []
     let last = ofTopic
-    let withRegistry: DumpSource | undefined
     for (const record of records) {
-      let source = ofTopic
-      if (schemaKeyIn(record, 'key') ?? schemaKeyIn(record, 'value')) {
-        this.#identity ??= await identityOf(this.#client)
-        withRegistry ??= { ...ofTopic, registry: this.#identity.registry }
-        source = this.#fingerprints ? await this.#withSchemas(withRegistry, record) : withRegistry
-      }
+      const source = hasSchemaId(record) ? await this.#withSchemas(withRegistry, record) : ofTopic
       // The same object lets the writer reuse its text.
       const isSame =
         source.registry === last.registry &&
@@ -61,9 +63,10 @@ export class DumpSources {
   }
 
   async #withSchemas(ofTopic: DumpSource, record: RecordToDecode): Promise<DumpSource> {
+    if (this.#fingerprints === undefined) return ofTopic
     try {
-      const keySchema = await this.#fingerprints!.of('key', record)
-      return { ...ofTopic, keySchema, valueSchema: await this.#fingerprints!.of('value', record) }
+      const keySchema = await this.#fingerprints.of('key', record)
+      return { ...ofTopic, keySchema, valueSchema: await this.#fingerprints.of('value', record) }
     } catch (error) {
       if (!isSchemaError(error)) throw error
       this.#fingerprints = undefined

@@ -1,8 +1,6 @@
 // Finds the `source` of each line that `samsa consume --json` prints.
 import { printableLines } from '../../../base/printable.ts'
-import { DumpSources } from '../../addons/record-files/dump-sources.ts'
-import { PARTS } from '../../addons/registry/serde/schema-choice.ts'
-import { schemaKeyIn } from '../../addons/registry/serde/topic-decoder.ts'
+import { DumpSources, hasSchemaId } from '../../addons/record-files/dump-sources.ts'
 import type { Client, ConsumedRecord } from '../../client/index.ts'
 import type { DumpSource } from '../../client/records/record-json.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -30,8 +28,8 @@ export class Sources {
   async of(name: string, records: readonly ConsumedRecord[]): Promise<DumpSource[]> {
     const topic = await this.#topic(name, records)
     // The formats take a while to load, and most topics do not need them.
-    const hasIds = (record: ConsumedRecord) => PARTS.some((part) => schemaKeyIn(record, part))
-    if (topic.schemas === undefined && records.some(hasIds)) topic.schemas = await this.#open(name)
+    if (topic.schemas === undefined && records.some(hasSchemaId))
+      topic.schemas = await this.#open(name)
     return topic.schemas?.of(topic.source, records) ?? records.map(() => topic.source)
   }
 
