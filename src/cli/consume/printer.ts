@@ -87,7 +87,7 @@ export class Printer {
           key,
           value,
           headers,
-          decoded: decoded && this.#fieldsOf(record, decoded, sources[i]),
+          decoded: decoded && this.#fieldsOf(topic, record, decoded, sources[i]),
           source: sources[i],
         })
       }
@@ -95,13 +95,20 @@ export class Printer {
     return out.takeBytes()
   }
 
-  #fieldsOf(record: ShownRecord, decoded: DecodedFields, source?: DumpSource): DecodedFields {
+  #fieldsOf(
+    topic: string,
+    record: ShownRecord,
+    decoded: DecodedFields,
+    source?: DumpSource,
+  ): DecodedFields {
     const fields = fieldsOfDump(record, decoded, source)
     if (this.#hasExplainedBytes || (fields.key === decoded.key && fields.value === decoded.value))
       return fields
     this.#hasExplainedBytes = true
     this.#context.error(
       'samsa: Some keys or values are printed as bytes, because JSON could change them.\n' +
+        'jq does not edit or mask them, so they keep all their data.\n' +
+        `The first is at offset ${record.offset} of partition ${record.partition} of ${topic}.\n` +
         'To read them decoded, pass -k tab instead of --json.\n',
     )
     return fields

@@ -185,8 +185,9 @@ class DecodingReader implements RecordReader {
     }
     try {
       // The file applies after a failure too, because plain data can start like a schema ID.
-      const json = isChecked ? files[part]?.decodeQuoted(bytes) : files[part]?.decode(bytes)
-      if (json !== undefined) return { json }
+      const file = files[part]
+      if (file && isChecked) return file.decodeChecked(bytes, undefined, part === 'key')
+      if (file) return { json: file.decode(bytes) }
     } catch (error) {
       if (!isSchemaError(error)) throw error
       const mayNeedRegistry = decoder === undefined && schemaKeyIn(record, part) !== undefined

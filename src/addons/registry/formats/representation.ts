@@ -41,13 +41,18 @@ export const LOSSLESS: Representation<Json> = {
 export const QUOTED: Representation<Json> = {
   ...LOSSLESS,
   integer: (value) => (typeof value === 'bigint' ? String(value) : integerJson(value)),
-  json: (value) => withQuotes(value, hasRoundedNumber),
+  json: (value) => withQuotes(value, isRounded),
 }
 
-/** Whether a double would round one of the numbers. */
-export function hasRoundedNumber(json: Json): boolean {
-  if (Array.isArray(json) || json instanceof Map) return [...json.values()].some(hasRoundedNumber)
-  return json instanceof JsonNumber && typeof plainOf(json) !== 'number'
+/** Whether a double would round the number. */
+export function isRounded(number: JsonNumber): boolean {
+  return typeof plainOf(number) !== 'number'
+}
+
+export function hasNumber(json: Json, matches: (number: JsonNumber) => boolean): boolean {
+  if (Array.isArray(json) || json instanceof Map)
+    return [...json.values()].some((each) => hasNumber(each, matches))
+  return json instanceof JsonNumber && matches(json)
 }
 
 export function withQuotes(json: Json, isQuoted: (number: JsonNumber) => boolean): Json {

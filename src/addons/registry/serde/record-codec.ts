@@ -10,14 +10,14 @@ import { readJson, readPlainJson, validatedJsonText } from '../formats/json-payl
 import type { JsonSchema } from '../formats/json-schema/document.ts'
 import { jsonValidator } from '../formats/json-schema/validation.ts'
 import { type Json, jsonText } from '../formats/json.ts'
-import { ProtobufDecoder } from '../formats/protobuf/decoder.ts'
+import { ProtobufDecoder, type ProtobufJsonOptions } from '../formats/protobuf/decoder.ts'
 import { type OtherFields, ProtobufEncoder } from '../formats/protobuf/encoder.ts'
 import { readDescriptorSet } from '../formats/protobuf/descriptor.ts'
 import { type MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container } from '../formats/protobuf/syntax.ts'
-import { hasRoundedNumber, LOSSLESS, PLAIN, QUOTED } from '../formats/representation.ts'
-import type { Representation } from '../formats/representation.ts'
+import { LOSSLESS, PLAIN, type Representation } from '../formats/representation.ts'
 import { quoted, truncateText } from '../formats/errors.ts'
+import { type CheckingDecoder, checkingDecoder } from './checking-decoder.ts'
 
 /**
  * Converts between payload bytes and JSON text. The methods throw InvalidRecord. If the problem is
@@ -25,8 +25,7 @@ import { quoted, truncateText } from '../formats/errors.ts'
  */
 export interface RecordCodec {
   decode(bytes: Uint8Array): string
-  /** Uses the QUOTED representation. Returns undefined if that would change a JSON document. */
-  decodeQuoted(bytes: Uint8Array): string | undefined
+  readonly decodeChecked: CheckingDecoder
   encode(json: string): Buffer
 }
 
@@ -78,23 +77,24 @@ export function recordTypeOfFile({ type, bytes, message }: SchemaFile): RecordTy
 /** Returns a codec for records that have no schema ID prefix. Throws InvalidSchema. */
 export function codecOfFile(file: SchemaFile): RecordCodec {
   const type = recordTypeOfFile(file)
-  const decoderOf = (representation: Representation<Json>): PayloadDecoder<Json> => {
-    if (type.type !== 'PROTOBUF') return payloadDecoder(type, representation)
-    const decoder = new ProtobufDecoder(type.model, representation)
-    return (bytes) => decoder.decode(type.message, bytes)
+  const decoder = (representation: Representation<Json>, options: CodecOptions) => {
+    if (type.type !== 'PROTOBUF') {
+      const decode = payloadDecoder(type, representation, options)
+      return (bytes: Uint8Array) => ({ value: decode(bytes) })
+    }
+    const messages = new ProtobufDecoder(type.model, representation, options.protobuf)
+    return (bytes: Uint8Array) => ({
+      value: messages.decode(type.message, bytes, 0, options.onLoss),
+    })
   }
-  const decode = decoderOf(LOSSLESS)
-  const decodeQuoted = decoderOf(QUOTED)
+  const decode = decoder(LOSSLESS, {})
   const encode =
     type.type === 'PROTOBUF'
       ? messageEncoder(type.model, type.message)
       : payloadEncoder(type, LOSSLESS)
   return {
-    decode: (bytes) => jsonText(decode(bytes)),
-    decodeQuoted(bytes) {
-      const value = decodeQuoted(bytes)
-      return type.type === 'JSON' && hasRoundedNumber(value) ? undefined : jsonText(value)
-    },
+    decode: (bytes) => jsonText(decode(bytes).value),
+    decodeChecked: checkingDecoder({ type: type.type, decoder, encoder: () => encode }),
     encode: (json) => encode(readJson(json)),
   }
 }
@@ -108,6 +108,7 @@ export interface CodecOptions extends AvroJsonOptions {
   /** The Avro or Protobuf reader schema. Decoded records have the fields of this schema. */
   readonly reader?: Schema | undefined
   readonly onLoss?: LossListener
+  readonly protobuf?: ProtobufJsonOptions
 }
 
 /** Prepares an encoder for values of the given representation. */

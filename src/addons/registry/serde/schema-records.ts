@@ -6,12 +6,12 @@ import { InvalidRecord } from '../formats/errors.ts'
 import type { Schema, SchemaType } from '../formats/format.ts'
 import { readJson } from '../formats/json-payload.ts'
 import { type Json, jsonText } from '../formats/json.ts'
-import { ProtobufDecoder, type ProtobufJsonOptions } from '../formats/protobuf/decoder.ts'
+import { ProtobufDecoder } from '../formats/protobuf/decoder.ts'
 import type { OtherFields } from '../formats/protobuf/encoder.ts'
 import type { MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container, Message } from '../formats/protobuf/syntax.ts'
-import { hasRoundedNumber, LOSSLESS, PLAIN, QUOTED } from '../formats/representation.ts'
-import type { Representation } from '../formats/representation.ts'
+import { LOSSLESS, PLAIN, type Representation } from '../formats/representation.ts'
+import { type CheckingDecoder, checkingDecoder } from './checking-decoder.ts'
 import { chooseMessage, type CodecOptions, messageEncoder, messagesOf } from './record-codec.ts'
 import { payloadDecoder, payloadEncoder } from './record-codec.ts'
 import { type RegisteredSchema, type RegistryClient, RegistryError } from './registry-client.ts'
@@ -51,7 +51,6 @@ export interface RecordOptions extends CodecOptions {
   readonly otherFields?: OtherFields
   /** The only Protobuf message type to decode. With `reader`, it is a type of that schema. */
   readonly message?: MessageType | undefined
-  readonly protobuf?: ProtobufJsonOptions
   /**
    * If true, the value of a top-level Avro "bytes" schema is preceded by its length, as earlier
    * releases wrote it. This is never guessed, because a correct value can start with the same
@@ -140,46 +139,21 @@ export class SchemaRecords {
 
   /** Like `decodeWith`, for JSON that may be loaded again, possibly after jq has edited it. */
   decodeChecked(registered: RegisteredSchema, ...part: Parameters<CheckingDecoder>): DecodedRecord {
+    const { id, schema } = registered
+    const options = this.#options
     let decode = this.#checkers.get(registered)
-    if (decode === undefined)
-      this.#checkers.set(registered, (decode = checkingDecoder(registered, this.#options)))
-    return decode(...part)
-  }
-}
-
-type CheckingDecoder = (
-  bytes: Uint8Array,
-  header: Uint8Array | undefined,
-  isKey: boolean,
-) => DecodedRecord
-
-function checkingDecoder(registered: RegisteredSchema, options: RecordOptions): CheckingDecoder {
-  const { id, schema } = registered
-  const { type } = schema
-  const representation = options.keepsNumbers ? LOSSLESS : QUOTED
-  let isLossy = false
-  const onLoss = () => void (isLossy = true)
-  const decode = framedDecoder(schema, representation, { ...options, onLoss })
-  const encoders = new Map<string | undefined, (value: Json) => Buffer>()
-  const encoded = (name: string | undefined, value: Json): Buffer | undefined => {
-    if (!encoders.has(name)) encoders.set(name, framedEncoder(registered, name, options))
-    try {
-      return encoders.get(name)!(value)
-    } catch (error) {
-      if (error instanceof InvalidRecord) return undefined
-      throw error
+    if (decode === undefined) {
+      decode = checkingDecoder({
+        type: schema.type,
+        keepsNumbers: options.keepsNumbers,
+        decoder: (representation, checks) =>
+          framedDecoder(schema, representation, { ...options, ...checks }),
+        encoder: (name) => framedEncoder(registered, name, options),
+      })
+      this.#checkers.set(registered, decode)
     }
-  }
-  return (bytes, header, isKey) => {
-    isLossy = false
-    const { name, value } = decode(bytes, header)
-    const isRounded = type === 'JSON' && !options.keepsNumbers && hasRoundedNumber(value)
-    // In a record, null stands for a tombstone or for no key.
-    const again = isLossy || isRounded || value === null ? undefined : encoded(name, value)
-    // A key's bytes are its identity. With its ID in a header, it gets other bytes in any case.
-    const isFaithful =
-      again !== undefined && (!isKey || header !== undefined || again.equals(bytes))
-    return { id, type, name, json: jsonText(value), isFaithful }
+    const { name, json, isFaithful } = decode(...part)
+    return { id, type: schema.type, name, json, isFaithful }
   }
 }
 

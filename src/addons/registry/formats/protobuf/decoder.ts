@@ -16,6 +16,8 @@ import { ANY, hasOwnForm, NULL_VALUE, ownForm } from './well-known-json.ts'
 import { FieldScanner, GROUP, integerRange, isVarint32, LENGTH, wireTypeOf } from './wire.ts'
 
 export interface ProtobufJsonOptions {
+  /** If true, a well-known type whose JSON form changes its value is reported as a loss. */
+  readonly checksForms?: boolean
   /** Use JSON names (`firstName`) and print 64-bit integers as strings, as Google's printers do. */
   readonly isStandard?: boolean | undefined
   /** Attach the fields that the schema lacks to each message, so that the encoder writes them. */
@@ -86,6 +88,7 @@ export class ProtobufDecoder<Value> {
   readonly #isStandard: boolean
   readonly #keepsUnknown: boolean
   readonly #rejectsOverflow: boolean
+  readonly #checksForms: boolean
   readonly #readers = new Map<MessageType, Read>()
   readonly #plans = new Map<MessageType, MessagePlan>()
   readonly #scanner = new FieldScanner()
@@ -100,6 +103,7 @@ export class ProtobufDecoder<Value> {
   ) {
     const { isStandard = false, isLiteral = false, keepsUnknown = false } = options
     this.#rejectsOverflow = options.rejectsOverflow ?? false
+    this.#checksForms = options.checksForms ?? false
     this.#schema = schema
     this.#representation = representation
     this.#isLiteral = isLiteral
@@ -130,13 +134,18 @@ export class ProtobufDecoder<Value> {
     const read: Read = (input) => this.#message((plan ??= this.#planOf(type)), input)
     if (this.#isLiteral || !hasOwnForm(fullName)) return read
     if (this.#representation !== LOSSLESS) {
-      const options = { isStandard: this.#isStandard, keepsUnknown: this.#keepsUnknown }
+      const options = {
+        isStandard: this.#isStandard,
+        keepsUnknown: this.#keepsUnknown,
+        checksForms: this.#checksForms,
+      }
       this.#lossless ??= new ProtobufDecoder(this.#schema, LOSSLESS, options)
       const readJson = this.#lossless.#readerOf(type)
       return (input) => this.#representation.json(readJson(input) as Json)
     }
     if (fullName === ANY) return (input) => this.#any(read(input) as JsonObject, input.cursor)
-    return (input) => ownForm(fullName, read(input) as JsonObject)
+    return (input) =>
+      ownForm(fullName, read(input) as JsonObject, this.#checksForms ? input.cursor : undefined)
   }
 
   #message(plan: MessagePlan, input: ByteReader): unknown {

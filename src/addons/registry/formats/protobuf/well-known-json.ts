@@ -20,6 +20,8 @@ interface Form {
    */
   own(plain: JsonObject): Json | undefined
   plain(own: Datum): Members | undefined
+  /** Whether the special form would be read as another value. */
+  isLossy?(plain: JsonObject): boolean
 }
 
 const SECOND = 1_000_000_000n
@@ -53,6 +55,8 @@ const DURATION: Form = {
   },
 }
 
+const LOSSY_PATH = /^$|[A-Z,]|_(?![a-z])/
+
 const FIELD_MASK: Form = {
   looks: 'a comma-separated string of field paths',
   own: (plain) => {
@@ -65,6 +69,9 @@ const FIELD_MASK: Form = {
     const paths = own.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
     return new Members(['paths'], [paths === '' ? [] : paths.split(',')])
   },
+  // Only an underscore before a lowercase letter can be restored.
+  isLossy: (plain) =>
+    [plain.get('paths')].flat().some((path) => typeof path === 'string' && LOSSY_PATH.test(path)),
 }
 
 const VALUE_FIELDS: Readonly<Record<JsonKind, string>> = {
@@ -80,6 +87,8 @@ const VALUE: Form = {
   looks: 'any value',
   own: (plain) => [...plain.values()][0] ?? null,
   plain: (own) => new Members([VALUE_FIELDS[kindOf(own)]], [own]),
+  // A number that is not finite is decoded as a string.
+  isLossy: (plain) => plain.size === 0 || typeof plain.get('number_value') === 'string',
 }
 
 const WRAPPERS = [
@@ -107,8 +116,11 @@ export function hasOwnForm(fullName: string): boolean {
   return FORMS.has(fullName) || fullName === ANY
 }
 
-export function ownForm(fullName: string, plain: JsonObject): Json {
-  const own = FORMS.get(fullName)?.own(plain)
+/** With a cursor, reports a form that changes the value. */
+export function ownForm(fullName: string, plain: JsonObject, cursor?: RecordCursor): Json {
+  const form = FORMS.get(fullName)
+  if (cursor !== undefined && form?.isLossy?.(plain)) cursor.reportLoss('has no exact JSON form')
+  const own = form?.own(plain)
   return own === undefined ? plain : own
 }
 
