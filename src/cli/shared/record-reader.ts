@@ -148,6 +148,10 @@ class DecodingReader implements RecordReader {
         key: decodesKeys ? this.#decode(decoder, record, 'key', isChecked) : undefined,
         value: this.#decode(decoder, record, 'value', isChecked),
       }
+      if ((decoded.key ?? decoded.value) === undefined) {
+        if (filter?.matches(record) ?? true) shown.push(record)
+        continue
+      }
       const whole = Object.assign(record, { decoded })
       if (filter?.matches(whole) === false) continue
       if (keepsBytes) whole.decoded = { key: undefined, value: undefined }

@@ -56,7 +56,7 @@ export class TopicDecoder {
   }
 
   get hasMissing(): boolean {
-    return PARTS.some((part) => this.#lookups[part].missing.size > 0)
+    return this.#lookups.key.missing.size > 0 || this.#lookups.value.missing.size > 0
   }
 
   /** Returns undefined if the key or value is null or has no schema ID. */

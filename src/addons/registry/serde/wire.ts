@@ -27,6 +27,8 @@ export function schemaHeader(
   headers: readonly { readonly key: string; readonly value: Uint8Array | null }[],
   of: 'key' | 'value',
 ): Uint8Array | undefined {
+  // This runs several times per record, and findLast is slow even without elements.
+  if (headers.length === 0) return undefined
   return headers.findLast(({ key }) => key === SCHEMA_HEADERS[of])?.value ?? undefined
 }
 
