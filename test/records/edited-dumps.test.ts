@@ -76,13 +76,20 @@ test.each(['consume --json', 'samsa export', "the console's decoded JSON Lines"]
 )
 
 test.each([
-  ['maybe.avsc', '000000000200'],
+  ['maybe.avsc', '00'],
   ['id.avsc', null],
-] as const)('a seed encodes a null that names %s only if that accepts it', async (value, bytes) => {
-  const target = await bench.create({ partitions: 1, value })
-  const file = fileOf([{ value: null, valueSchema: { subject: `${target.topic}-value` } }])
-  expect(await WAYS_IN["a seed's file"].write(bench, target, file)).toBeUndefined()
-  expect((await bench.records(target.topic)).map((record) => hex(record.value))).toEqual([bytes])
+] as const)('a null that names %s is encoded only if that accepts it', async (value, bytes) => {
+  for (const [name, way] of Object.entries(WAYS_IN)) {
+    if (/fixture|control port/.test(name)) continue
+    const target = await bench.create({ partitions: 1, value })
+    const file = fileOf([{ value: null, valueSchema: { subject: `${target.topic}-value` } }])
+    expect(await way.write(bench, target, file), name).toBeUndefined()
+    const stored = (await bench.records(target.topic)).map((record) => hex(record.value))
+    expect(
+      stored.map((one) => one && one.slice(-2)),
+      name,
+    ).toEqual([bytes])
+  }
 })
 
 test("an export warns of keys that fit no hash, if their schema is another topic's", async () => {

@@ -22,8 +22,8 @@ const DIFFERENCES: Difference[] = [
       typeof value === 'string' && valueSchema === undefined && shape.value !== undefined,
   },
   {
-    reason: 'A seed encodes a null whose named schema accepts it, and its bytes must not change.',
-    ways: /seed/,
+    reason: "A file of 0.12.0 has an encoded null as null with its schema. A test's null is null.",
+    ways: /fixture|control port/,
     applies: (record) =>
       ['key', 'value'].some((part) => record[part] === null && record[`${part}Schema`]),
   },

@@ -15,7 +15,6 @@ import {
   chooseSchema,
   encodeContent,
   type Part,
-  PARTS,
   reasonFor,
   unencodedAdvice,
 } from '../registry/serde/schema-choice.ts'
@@ -23,7 +22,7 @@ import { idPrefix } from '../registry/serde/wire.ts'
 import type { CopiedSchemas } from './copied-schemas.ts'
 import type { Field } from './field.ts'
 import type { Formats } from './compatibility.ts'
-import { type FileRecord, NO_FIELD, recordOfJson } from '../record-files/file-record.ts'
+import { type FileRecord, recordOfJson } from '../record-files/file-record.ts'
 import type { SeedFolder } from './folder.ts'
 import { isGenerated, readGenerated } from './generated-source.ts'
 import { HeapBudget, LARGER_HEAP } from './heap-limits.ts'
@@ -232,44 +231,27 @@ export class RecordLoader {
     return this.#encodeRecord(entry, rules, ownSchema)
   }
 
-  #encodeRecord(read: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
-    const given = this.#withEncodedNulls(read, rules)
+  #encodeRecord(given: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
     const origin = this.#originOf(given, rules)
     const entry = rules.copiedSchemas.named(given)
     const { key, value, headers, partition, timestamp, isRelative } = entry
     const keyEncoder = this.#encoderOf(entry, 'key', rules.keySchema)
     const valueEncoder = this.#encoderOf(entry, 'value', rules.valueSchema)
     const stored = ownSchema && Buffer.concat([idPrefix(0), entry.avro!.bytes])
+    const encodedKey = keyEncoder && encode(entry, 'key', keyEncoder)
+    const encodedValue = stored ?? (valueEncoder && encode(entry, 'value', valueEncoder))
     const record = {
-      key: keyEncoder ? encode(entry, 'key', keyEncoder) : key.bytes,
-      value: stored ?? (valueEncoder ? encode(entry, 'value', valueEncoder) : value.bytes),
+      key: encodedKey ?? key.bytes,
+      value: encodedValue ?? value.bytes,
       headers: headers.length === 0 ? NO_HEADERS : headers,
       partition,
       timestamp,
       isRelative,
-      keySchema: keyEncoder?.schema,
-      valueSchema: ownSchema ?? valueEncoder?.schema,
+      keySchema: encodedKey && keyEncoder.schema,
+      valueSchema: encodedValue && (ownSchema ?? valueEncoder!.schema),
       ...(origin && { origin }),
     }
     check(entry, record, rules, this.#nowMs)
-    return record
-  }
-
-  /**
-   * The exports and dumps of 0.12.0 have an encoded null as null with its schema, and a seed must
-   * keep its bytes. A dump that names its registry is newer, and has such a null as bytes.
-   */
-  #withEncodedNulls(read: FileRecord, rules: TopicRules): FileRecord {
-    let record = read
-    for (const part of PARTS) {
-      if (!read[part].isNullWithSchema || read.source?.registry !== undefined) continue
-      const field = { ...read[part], json: 'null', isDecoded: true }
-      const alone = { ...read, key: NO_FIELD, value: NO_FIELD, [part]: field }
-      const entry = rules.copiedSchemas.named(alone)
-      const encoder = this.#encoderOf(entry, part, rules[SCHEMA_FIELDS[part]])!
-      if (typeof encodeContent(entry[part], encoder, false) !== 'string')
-        record = { ...record, [part]: field }
-    }
     return record
   }
 
@@ -332,9 +314,10 @@ function fail({ line }: FileRecord, field: string, message: string): never {
   throw new ImportFormatError(`${field}: ${message}`, line)
 }
 
-function encode(entry: FileRecord, part: Part, encoder: Encoder): Buffer {
+function encode(entry: FileRecord, part: Part, encoder: Encoder): Buffer | undefined {
   const result = encodeContent(entry[part], encoder, entry.isText)
   if (typeof result !== 'string') return result
+  if (entry[part].isNullWithSchema) return undefined
   const { subject } = encoder.schema
   const forTopic = `set ${SCHEMA_FIELDS[part]}: null for the topic`
   const advice =

@@ -208,7 +208,7 @@ export interface ParsedField {
   readonly schema?: RecordSchema | null | undefined
   /** Whether the record's format has `keySchema` and `valueSchema`. */
   readonly mayNameSchema?: boolean | undefined
-  /** True if the record names a schema, and has this field as null. */
+  /** True for a null that its schema encodes if it can. Otherwise it stays null. */
   readonly isNullWithSchema?: boolean
 }
 
@@ -363,8 +363,10 @@ function parseField(
   const schema = parseRecordSchema(record[field], (why) => {
     throw new RecordJsonError('invalid', `${field}: ${why}`, field)
   })
-  if (record[name] === null && isObject(schema))
-    return { bytes: null, json: undefined, isDecoded: false, schema, isNullWithSchema: true }
+  // The dumps and exports of 0.12.0 have an encoded null in this form. A dump that names its
+  // registry has it as bytes, so its null is a tombstone.
+  if (record[name] === null && isObject(record[field]) && !parseSource(record)?.registry)
+    return { bytes: null, json: 'null', isDecoded: true, schema, isNullWithSchema: true }
   const isDecoded = value !== null && isObject(schema)
   if (!isDecoded && (value === null || isBase64(value))) {
     return { bytes: parseBytes(value, name), json: undefined, isDecoded, schema }

@@ -19,6 +19,8 @@ export interface Content {
   readonly schema?: RecordSchema | null | undefined
   /** Whether the record's format has these two fields. */
   readonly mayNameSchema?: boolean | undefined
+  /** Whether it is a null that stays null if the schema rejects it. */
+  readonly isNullWithSchema?: boolean
 }
 
 export interface SchemaSelector {

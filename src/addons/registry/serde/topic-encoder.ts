@@ -138,6 +138,7 @@ export class TopicEncoder {
     if (writer === undefined) return undefined
     const result = encodeContent(content, writer, isText)
     if (typeof result !== 'string') return result
+    if (content.isNullWithSchema) return undefined
     const { linesFormat } = this.#options
     const useLines = linesFormat && `use ${linesFormat}`
     const advice = writer === this.#ofTopic[part] ? unencodedAdvice(part, content, useLines) : ''
