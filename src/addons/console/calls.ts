@@ -25,7 +25,7 @@ import { parseImport, timestampRetention } from './import.ts'
 import { liveMetadata } from './leaders.ts'
 import { describeNodes, quorumOf } from './nodes.ts'
 import { describeOverview } from './overview.ts'
-import { copyHash, copyRecords } from './copy.ts'
+import { findKeyHash, copyRecords } from './copy.ts'
 import { produceRecords, writeRecords } from './produce.ts'
 import { generateSample } from './sample.ts'
 import * as records from './records.ts'
@@ -76,7 +76,7 @@ export const calls: CallTable = {
   createTopic,
   deleteTopic,
   emptyTopic,
-  copyHash,
+  findKeyHash,
   copyRecords,
   records: records.recordsPage,
   record: records.readFullRecord,

@@ -26,7 +26,7 @@ export async function* copyRecords(
     const { length: partitions } = (await client.topic(to)).partitions
     const { count: sourcePartitions } = await partitionsByLeader(client, from, null)
     const hash =
-      declaredHash(partitioner) ?? (await copyHash(session, { from, partitions }, signal))
+      declaredHash(partitioner) ?? (await findKeyHash(session, { from, partitions }, signal))
     const placement = new KeyPlacement(hash ?? undefined)
     // A key can be in several of the source's partitions, and its newest record must come last.
     const byTime = sourcePartitions !== partitions
@@ -56,7 +56,7 @@ export async function* copyRecords(
  * Returns the hash that the keys of topic `from` show, or null if a copy needs none. Rejects if the
  * user must choose one.
  */
-export async function copyHash(
+export async function findKeyHash(
   session: ClusterSession,
   { from, partitions }: CopyPlan,
   signal: AbortSignal,

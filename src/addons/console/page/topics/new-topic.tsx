@@ -67,7 +67,7 @@ async function create(
   const count = partitions === '' ? null : Number(partitions)
   const from = withRecords ? like?.name : undefined
   // If no hash fits the keys, the user must choose one before the topic exists.
-  const partitioner = from && (hash ?? (await callApi('copyHash', { from, partitions: count })))
+  const partitioner = from && (hash ?? (await callApi('findKeyHash', { from, partitions: count })))
   await callApi('createTopic', {
     topic: name,
     partitions: count,
