@@ -21,7 +21,7 @@ const POISON = { base64: 'AAAAAGP/' }
 const hex = (bytes: Uint8Array | null) => bytes && Buffer.from(bytes).toString('hex')
 const oneLine = (text = '') => text.replaceAll(/\s+/g, ' ')
 const linesOf = (records: object[]) => records.map((one) => `${JSON.stringify(one)}\n`).join('')
-const fileOf = (records: object[]) => ({ name: 'data.jsonl', text: linesOf(records) })
+const fileOf = (records: object[]) => ({ name: 'data.jsonl' as const, text: linesOf(records) })
 
 async function produce(topic: string, records: object[]): Promise<void> {
   const { code, error } = await bench.samsa(['produce', topic, '--json'], {

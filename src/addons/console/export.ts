@@ -136,6 +136,7 @@ async function csvFormatter(
 ): Promise<Formatter> {
   const subjects = await schemas.records?.registry.subjects().catch((error: unknown) => {
     if (!isSchemaError(error)) throw error
+    return undefined
   })
   const cellOf = (record: Exported, part: Part, decoded: Decoded | undefined): Content => {
     if (decoded !== undefined && 'text' in decoded) {

@@ -288,14 +288,14 @@ function parseSource({ source, topic, offset }: Record<string, unknown>): DumpSo
   if (
     isCount &&
     isOptionalText(cluster) &&
-    (registry === undefined || typeof registry === 'string') &&
+    isOptionalText(registry) &&
     isOptionalText(keySchema) &&
     isOptionalText(valueSchema)
   ) {
     return {
       cluster: cluster ?? null,
       partitions,
-      registry,
+      registry: registry ?? undefined,
       keySchema,
       valueSchema,
       topic: typeof topic === 'string' ? topic : undefined,

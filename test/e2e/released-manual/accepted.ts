@@ -16,4 +16,8 @@ export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
       (option) =>
         `names: samsa ${option} VALUE has the default "by default with the project's layout or 1 partition" instead of "with 1 partition by default"`,
     ),
+  'Pass `--format lines`, or set `"keySchema": null` or `"valueSchema": null` in a record, to store text unchanged in a topic that has a subject.':
+    [
+      'names: samsa produce --key-schema VALUE has the default "the subject TOPIC-key, if it exists" instead of "encode JSON objects and arrays with the subject TOPIC-key if it exists, and send other keys as text"',
+    ],
 }
