@@ -4,17 +4,10 @@ import { type Binary, bytesOf, putBinary } from '../../protocol/records/binary.t
 import type { BinaryRecord } from '../../protocol/records/builder.ts'
 import { crc32 } from '../../protocol/records/crc32.ts'
 import type { TopicMetadata } from './client.ts'
+import type { Partitioner } from './partitioner-names.ts'
 import type { Routing } from './producer/producer-batch.ts'
 
-export const PARTITIONERS = ['murmur2', 'crc32', 'fnv1a'] as const
-
-/**
- * The hash that maps a key to a partition.
- * - `'murmur2'`: the default of the Java client, kafkajs, franz-go, kafka-python and aiokafka.
- * - `'crc32'`: the default of librdkafka, and so of confluent-kafka and kcat.
- * - `'fnv1a'`: the default of Sarama.
- */
-export type Partitioner = (typeof PARTITIONERS)[number]
+export { type Partitioner, PARTITIONERS } from './partitioner-names.ts'
 
 /** The usual size of a record's lengths, deltas and attributes. */
 const RECORD_OVERHEAD = 8

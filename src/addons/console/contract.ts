@@ -1,7 +1,7 @@
 // The request and response types of the console's HTTP API, shared by the server and the page. To
 // add a call, add an entry to Calls and a handler in calls.ts, then use `callApi` (or `listen`) in
 // the page.
-import type { Partitioner } from '../../client/partitioner.ts'
+import type { Partitioner } from '../../client/partitioner-names.ts'
 import type { Finding } from '../../telemetry/finding.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
 import type { ResetTarget } from '../../client/admin/reset-target.ts'

@@ -1,5 +1,5 @@
 // The types of the console's HTTP API for parsing an import file, which the page uploads in chunks.
-import type { Partitioner } from '../../client/partitioner.ts'
+import type { Partitioner } from '../../client/partitioner-names.ts'
 import type { RecordDraft } from '../record-files/content.ts'
 import type { ImportFormatError } from '../record-files/fields.ts'
 import type { RecordForm } from '../record-files/form.ts'

@@ -1,5 +1,5 @@
 // The types of the console's HTTP API for reading, searching and writing records.
-import type { Partitioner } from '../../client/partitioner.ts'
+import type { Partitioner } from '../../client/partitioner-names.ts'
 import type { Content, RecordDraft } from '../record-files/content.ts'
 import type { Decoded, Decoders, Encoders, WithDecoders } from './schema-contract.ts'
 
