@@ -142,7 +142,7 @@ test.each([
   ["the console's import", undefined],
 ])('%s names the key of a CSV file, and only its own remedies', async (way, remedy) => {
   const target = await bench.create({ partitions: 1, key: 'long.avsc' })
-  const file = { name: 'data.csv', text: 'key,value\nann,v\n' }
+  const file = { name: 'data.csv' as const, text: 'key,value\nann,v\n' }
   const error = oneLine(await WAYS_IN[way].write(bench, target, file))
   expect(error).toContain('The key must be')
   expect(/To store it unchanged, (.*?\.)/.exec(error)?.[1]).toBe(remedy)
@@ -173,9 +173,9 @@ test('an export names a record with an unknown schema ID, and a way to keep its 
   const words = ['export', '/out', '--schema-registry', bench.kafka.schemaRegistryUrl]
   const error = oneLine((await bench.samsa(words)).error)
   expect(error).toContain('at offset 1 of partition 0, with schema ID 99')
-  expect(error).toContain('add --raw.')
+  expect(error).toContain('samsa export with --raw.')
   expect(oneLine((await bench.samsa(['export', '/out'])).error)).toContain(
-    'add --raw --schema-registry URL.',
+    'samsa export with --raw --schema-registry URL.',
   )
   const { fs } = await bench.samsa([...words, '--raw'])
   const text = Buffer.from(readFile(fs, `/out/records/${topic}.jsonl`)).toString()

@@ -204,7 +204,7 @@ async function writeRecords(
   }
   if (undecoded.part === undefined || isRaw) return count
   const first = firstUndecoded[undecoded.part]
-  const rawOptions = isRegistryNamed ? '--raw' : '--raw --schema-registry URL'
+  const rawExport = `run samsa export with --raw${isRegistryNamed ? '' : ' --schema-registry URL'}`
   throw new StartFailure(
     schemas === undefined
       ? `Nothing was exported, because the ${undecoded.part}s of topic ${name} have schema IDs. ` +
@@ -212,7 +212,7 @@ async function writeRecords(
       : `Nothing was exported, because the registry cannot decode some ${undecoded.part}s of topic ` +
           `${name}, whose schema IDs could mean other schemas after seeding.` +
           `${first === undefined ? '' : ` The first is ${first}.`} To export those records as ` +
-          `bytes, and the others with their schemas, add ${rawOptions}. If the topic's producers ` +
+          `bytes, and the others with their schemas, ${rawExport}. If the topic's producers ` +
           'use another registry, export with that one.',
   )
 }
