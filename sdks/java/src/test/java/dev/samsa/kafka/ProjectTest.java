@@ -65,7 +65,8 @@ class ProjectTest {
   /** Returns null if the broker creates no topics. */
   private static Integer partitionsOfNewTopic(TestKafka kafka) {
     try {
-      kafka.produce("new", IntStream.range(0, 50).mapToObj(i -> NewRecord.of("" + i, "a")).toList());
+      kafka.produce(
+          "new", IntStream.range(0, 50).mapToObj(i -> NewRecord.of("" + i, "a")).toList());
     } catch (SamsaException error) {
       Checks.assertContains("auto.create", error.getMessage());
       return null;
