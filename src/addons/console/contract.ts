@@ -71,7 +71,7 @@ export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   readonly createTopic: { request: NewTopic; response: EmptyBody }
   readonly deleteTopic: { request: { topic: string } & Seen; response: EmptyBody }
   readonly emptyTopic: { request: { topic: string } & Seen; response: EmptyBody }
-  readonly findKeyHash: { request: CopyPlan; response: Partitioner | null }
+  readonly findKeyHash: { request: CopyPlan; response: { hash?: Partitioner | undefined } }
   readonly copyRecords: { request: CopyRequest; line: CopyLine }
   readonly records: { request: RecordsRequest; response: RecordsPage }
   readonly record: { request: RecordLocation & WithDecoders; response: FullRecord }

@@ -26,8 +26,8 @@ export async function* copyRecords(
     const { length: partitions } = (await client.topic(to)).partitions
     const { count: sourcePartitions } = await partitionsByLeader(client, from, null)
     const hash =
-      declaredHash(partitioner) ?? (await findKeyHash(session, { from, partitions }, signal))
-    const placement = new KeyPlacement(hash ?? undefined)
+      declaredHash(partitioner) ?? (await findKeyHash(session, { from, partitions }, signal)).hash
+    const placement = new KeyPlacement(hash)
     // A key can be in several of the source's partitions, and its newest record must come last.
     const byTime = sourcePartitions !== partitions
     let copied = 0
@@ -53,14 +53,14 @@ export async function* copyRecords(
 }
 
 /**
- * Returns the hash that the keys of topic `from` show, or null if a copy needs none. Rejects if the
+ * Returns the hash that the keys of topic `from` show, unless a copy needs none. Rejects if the
  * user must choose one.
  */
 export async function findKeyHash(
   session: ClusterSession,
   { from, partitions }: CopyPlan,
   signal: AbortSignal,
-): Promise<Partitioner | null> {
+): Promise<{ hash?: Partitioner | undefined }> {
   const { codecs } = session
   const found = session.stream(async function* (client: Client) {
     const { count } = await partitionsByLeader(client, from, null)
@@ -75,8 +75,8 @@ export async function findKeyHash(
     }
     yield placement.hashFor(count)
   })
-  for await (const hash of found) return hash ?? null
-  return null
+  for await (const hash of found) return { hash }
+  return {}
 }
 
 /** Throws ConsoleError if a request names an unknown hash. */

@@ -67,7 +67,10 @@ async function create(
   const count = partitions === '' ? null : Number(partitions)
   const from = withRecords ? like?.name : undefined
   // If no hash fits the keys, the user must choose one before the topic exists.
-  const partitioner = from && (hash ?? (await callApi('findKeyHash', { from, partitions: count })))
+  const partitioner =
+    from === undefined
+      ? undefined
+      : (hash ?? (await callApi('findKeyHash', { from, partitions: count })).hash)
   await callApi('createTopic', {
     topic: name,
     partitions: count,
@@ -75,7 +78,7 @@ async function create(
     settings: Object.fromEntries(set),
   })
   if (from === undefined) return
-  const request = { from, to: name, partitioner: partitioner || undefined }
+  const request = { from, to: name, partitioner }
   await listen('copyRecords', request, new AbortController().signal, (line) => copied(line.copied))
 }
 
