@@ -171,7 +171,7 @@ async function handleApiCall(
   if (Symbol.asyncIterator in result) await streamLines(response, result, signal)
   else {
     const value = await (isChange(name as keyof Calls) ? result.catch(rethrowForChange) : result)
-    const text = JSON.stringify(value ?? {})
+    const text = JSON.stringify(value === undefined ? {} : value)
     response.writeHead(200, { ...HEADERS, 'content-type': 'application/json' })
     response.end(text)
   }
