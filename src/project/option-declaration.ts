@@ -28,7 +28,7 @@ export type StartOption = OptionDeclaration & {
   readonly notInFile?: string
 } & (
     | { readonly type: 'boolean'; readonly holds?: undefined }
-    /** What the value stands for decides which values the file may have. */
+    /** The kind of value, which decides the values that the file may have. */
     | { readonly holds: 'text' | 'path' | 'host' | 'url' | 'port' | 'settings' }
   )
 

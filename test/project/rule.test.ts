@@ -1,4 +1,4 @@
-// What each way to get a broker takes from samsa.yaml. The tests of the Python and Java packages take
+// Tests which parts of samsa.yaml each kind of broker takes. The Python and Java tests take
 // the same projects through their fixtures, and compare them with examples/fixtures.json too.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -46,7 +46,7 @@ import type { RunningBroker, StartBroker } from './running-broker.ts'
 import { withServerLog } from './server-log.ts'
 import { startWithTimeline } from './timeline.ts'
 
-/** What the starts of one process share. */
+/** The state that all starts in one process share. */
 interface Lasting {
   readonly startBroker: StartBroker
   readonly idKeeping: IdKeeping

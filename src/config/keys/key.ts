@@ -70,7 +70,7 @@ export interface KeyOptions extends Rules {
   readonly internal?: true
   /** Apache Kafka has no default for this key and requires it. Samsa can start without it. */
   readonly required?: true
-  /** What the text stands for, if it leads to a file or an address. samsa.yaml limits these. */
+  /** The kind of file or address that the value names, if any. samsa.yaml limits such values. */
   readonly holds?: 'path' | 'url' | 'listeners' | 'jaas'
   /** Keeps the key out of samsa.yaml. A text says what to do instead. */
   readonly notInFile?: true | string

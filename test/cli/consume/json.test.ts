@@ -1,4 +1,4 @@
-// What `samsa consume --json` prints for keys and values that have a schema.
+// Tests the output of `samsa consume --json` for keys and values that have a schema.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { idPrefix } from '../../../src/addons/registry/serde/wire.ts'
 import { type Bench, startBench } from '../../records/bench.ts'

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** What the fixture takes from samsa.yaml. */
+/** Tests the settings, topics and schemas that the fixture takes from samsa.yaml. */
 @SamsaKafka(projectFolder = ProjectTest.EXAMPLES + "shop", topics = "orders")
 class ProjectTest {
   static final String EXAMPLES = "../../test/project/examples/";
