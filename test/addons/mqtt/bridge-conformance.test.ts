@@ -313,7 +313,7 @@ describe.each([4, 5] as const)('at protocol level %i', (version) => {
 })
 
 test('a rejected subscription is reported with its reason code', async () => {
-  expect(errors(await run({ granted: 0x97 }))).toEqual([
-    expect.stringContaining('rejected the subscription to in/+ with quota exceeded (0x97).'),
+  expect(errors(await run({ granted: 0x87 }))).toEqual([
+    expect.stringContaining('rejected the subscription to in/+ with not authorized (0x87).'),
   ])
 })

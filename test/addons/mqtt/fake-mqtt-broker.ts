@@ -37,7 +37,9 @@ export class FakeMqttBroker {
   missesAcknowledgements = false
   returnCode = 0
   granted = 1
-  /** The messages that the client has published, as `topic payload`. */
+  /** If this returns a reason code for SUBSCRIBE or UNSUBSCRIBE, the packet has no effect. */
+  rejects = (_packet: Packet): number | undefined => undefined
+  /** The accepted messages from the client, as `topic payload`. */
   readonly published: string[] = []
   /** The number of further messages from the client to acknowledge. */
   acknowledges = Infinity
@@ -173,7 +175,11 @@ export class FakeMqttBroker {
       link.sendBytes(last)
       return link.end()
     }
-    if (packet.cmd === 'connect') {
+    const code = packet.cmd.endsWith('subscribe') ? this.rejects(packet) : undefined
+    if (code !== undefined) {
+      const cmd = packet.cmd === 'subscribe' ? 'suback' : 'unsuback'
+      link.send({ cmd, messageId: packet.messageId!, granted: [code] })
+    } else if (packet.cmd === 'connect') {
       const { returnCode, properties } = this
       link.send({
         cmd: 'connack',
@@ -193,8 +199,10 @@ export class FakeMqttBroker {
     } else if (packet.cmd === 'publish') {
       const payload = (packet.payload = String(packet.payload))
       if (this.hangsUpAt(payload)) return this.cut()
+      const reasonCode = this.reasonOf(payload)
+      if (this.acknowledges-- > 0) link.acknowledge(packet.messageId!, 1, reasonCode)
+      if (reasonCode >= 0x80) return
       this.published.push(`${packet.topic} ${payload}`)
-      if (this.acknowledges-- > 0) link.acknowledge(packet.messageId!, 1, this.reasonOf(payload))
       if (packet.retain) this.retained.set(packet.topic, { payload, properties: packet.properties })
       if (this.subscribed.size > 0 && !this.isNoLocal)
         this.publish(packet.topic, payload, packet.properties)

@@ -195,10 +195,7 @@ describe('MQTT 5', () => {
     await pass(2000)
     run()
     await pass(2000)
-    expect([mqtt.published, await committed()]).toEqual([
-      ['d/a/cmd no', 'd/a/cmd 1', 'd/a/cmd 2'],
-      3,
-    ])
+    expect([mqtt.published, await committed()]).toEqual([['d/a/cmd 1', 'd/a/cmd 2'], 3])
     expect((await records('dead')).map((line) => line.split('=')[1])).toEqual([
       "the message exceeds the MQTT broker's maximum packet size (commands-0 at offset 2)",
       'the MQTT broker rejected the message: not authorized (0x87) (commands-0 at offset 1)',

@@ -197,7 +197,7 @@ test("treats Mosquitto's response to an oversized message as a rejection", async
   mqtt.reasonOf = (payload) => (payload === 'large' ? 0x95 : 0)
   for (const value of ['large', '2']) await command('d7', value)
   expect(await run([COMMANDS])).toEqual([expect.stringMatching(/dead-letter.*\(0x95\)/)])
-  expect(mqtt.published).toEqual(['cmd/d7 1', 'cmd/d7 large', 'cmd/d7 2'])
+  expect(mqtt.published).toEqual(['cmd/d7 1', 'cmd/d7 2'])
 })
 
 test('sends a message again, once, if its PUBACK never comes', async () => {

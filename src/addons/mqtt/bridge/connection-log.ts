@@ -59,6 +59,16 @@ export class ConnectionLog {
     )
   }
 
+  cannotSubscribe(rejection: string): void {
+    this.#isConnected = false
+    this.#options.stalls.warn(
+      'connection',
+      rejection,
+      `The ${this.#broker} ${rejection}, retrying. Check that broker's limits. Meanwhile, ` +
+        `${this.#inputs} may not be forwarded`,
+    )
+  }
+
   responding(): void {
     this.#options.stalls.resolve('connection', `The ${this.#broker} is responding again`)
   }

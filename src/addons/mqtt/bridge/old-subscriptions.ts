@@ -5,10 +5,12 @@
 // which a broker may discard on UNSUBSCRIBE (section 3.10.4 of MQTT 3.1.1 and 5).
 import { pushAll } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
+import { Backoff } from '../../../../base/retry.ts'
 import type { PacketLink } from '../protocol/packet-link.ts'
 import { REASONS } from '../protocol/reasons.ts'
 import { QOS_2_IDS } from '../protocol/send-window.ts'
 import { withoutShare } from '../protocol/topic-filter.ts'
+import { isTemporary } from './rejections.ts'
 
 export interface OldSubscriptionsOptions {
   readonly clock: Clock
@@ -42,6 +44,8 @@ const MAX_REPEATING_TOPICS = 100
 const QUIET_MS = 500
 /** Live traffic may never pause, so stop waiting after this many intervals with messages. */
 const MAX_ACTIVE_INTERVALS = 60
+/** After this time, a temporary rejection is final. A remaining subscription shows up again. */
+const RETRY = { timeoutMs: 30_000 }
 
 /** Removes old subscriptions during one connection. */
 export class OldSubscriptions {
@@ -55,6 +59,7 @@ export class OldSubscriptions {
   #inFlightFilters: string[] = []
   /** Whether the messages that were queued before this connection have arrived. */
   #isDrained = false
+  #backoff: Backoff | undefined
 
   constructor(options: OldSubscriptionsOptions) {
     this.#options = options
@@ -95,10 +100,20 @@ export class OldSubscriptions {
 
   /** Handles UNSUBACK. */
   responded(reasonCodes: readonly number[] = []): void {
-    for (const [index, filter] of this.#inFlightFilters.splice(0).entries()) {
-      if (reasonCodes[index] === REASONS.SUCCESS) this.#options.removed(filter)
+    const { clock, removed } = this.#options
+    const filters = this.#inFlightFilters
+    for (const [index, filter] of filters.entries()) {
+      if (reasonCodes[index] === REASONS.SUCCESS) removed(filter)
     }
-    this.#sendNext()
+    const rejected = filters.filter((_, index) => isTemporary(reasonCodes[index] ?? 0))
+    const proceed = (repeated: readonly string[]): void => {
+      this.#inFlightFilters = []
+      pushAll(this.#pending, repeated)
+      this.#sendNext()
+    }
+    this.#backoff = rejected.length > 0 ? (this.#backoff ?? new Backoff(clock, RETRY)) : undefined
+    if (this.#backoff === undefined || this.#backoff.isOver) proceed([])
+    else clock.at(clock.monotonic() + this.#backoff.failed(), () => proceed(rejected))
   }
 
   #sendNext(): void {

@@ -2,7 +2,12 @@
 // (`<=`) routes and publishes their committed records in order, with QoS 1. An offset is committed
 // once the broker has acknowledged all records before it. The MQTT connection is managed by the
 // caller.
+//
+// After a PUBACK with a temporary reason code, that message and all later ones are published again.
+// This includes the later ones that the broker has accepted, because each MQTT topic must end with
+// its newest value.
 import type { Alarm } from '../../../../base/clock.ts'
+import { Backoff } from '../../../../base/retry.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { Codecs } from '../../../../protocol/records/index.ts'
 import { Notifier } from '../../../client/connection/notifier.ts'
@@ -37,6 +42,7 @@ import { type OutwardRoute, topicOfRecord } from '../outward-routes.ts'
 import type { PacketLink } from '../protocol/packet-link.ts'
 import { ReadProgress, type ReadProgressOptions } from './read-progress.ts'
 import { isFailure, REASONS, reasonText } from '../protocol/reasons.ts'
+import { isTemporary } from './rejections.ts'
 import { SendWindow } from '../protocol/send-window.ts'
 import type { Cause } from '../stall-causes.ts'
 import type { Activity, Stalls, Wait } from '../stalls.ts'
@@ -66,11 +72,18 @@ interface Outgoing {
   /** The MQTT topic, or an empty string if the route cannot build one. */
   readonly topic: string
   /** The wait for the acknowledgement, from the first attempt. */
-  wait?: Wait
+  wait?: Wait | undefined
   /** How often `isOverdue` has found it to be the oldest unacknowledged message. */
   checks?: number
   /** True once it has been sent in the current session, so that the next attempt has DUP. */
   isSent?: boolean
+  /** The PUBACK of the current attempt. */
+  response?: Puback | undefined
+}
+
+interface Puback {
+  readonly reasonCode: number
+  readonly reasonString: string | undefined
 }
 
 const OVERDUE_CHECKS = 4
@@ -102,8 +115,17 @@ export class OutboundPublisher {
    */
   readonly #pending = new Set<Outgoing>()
   #pendingBytes = 0
-  readonly #unsent: Outgoing[] = []
+  #unsent: Outgoing[] = []
+  /** The messages from the oldest one without a final PUBACK, in the order of sending. */
+  readonly #sent = new Set<Outgoing>()
   readonly #window = new SendWindow<Outgoing>()
+  /**
+   * The number of messages that may be in flight. A temporary rejection sets it to 0, the retry to
+   * 1, and each final PUBACK adds 1. Little of a quota is thus spent on repeated messages.
+   */
+  #allowance = Infinity
+  readonly #backoff: Backoff
+  #retryTimer: Alarm | undefined
   /** The offset after the last record read, by partition name. */
   readonly #readOffsets = new Map<string, TopicPartitionOffset>()
   /** Distinguishes equal offsets before and after a topic was emptied. */
@@ -125,6 +147,7 @@ export class OutboundPublisher {
     this.#options = options
     const { client, groupId, routes, stalls, log } = options
     this.#notifier = new Notifier(client.clock)
+    this.#backoff = new Backoff(client.clock)
     const reading = { onlyCommitted: true, reset: () => 'earliest' as const, codecs: new Codecs() }
     // The consumer does not join the group. Only one bridge uses the client ID, and a restart after
     // a crash should not wait for the old member's session to time out.
@@ -209,25 +232,70 @@ export class OutboundPublisher {
   acknowledged(messageId: number, reasonCode = 0, reasonString?: string): void {
     const outgoing = this.#window.remove(messageId)
     if (outgoing === undefined) return
-    if (isFailure(reasonCode)) {
-      this.#sendToDeadLetterTopic(
-        outgoing,
-        `the MQTT broker rejected the message: ${reasonText(reasonCode, { reasonString })}`,
-      )
-    } else {
-      this.sentCount++
-      const count = this.#options.counts.of(outgoing.route)
-      count.out++
-      count.last = { topic: outgoing.topic }
-      if (reasonCode === REASONS.NO_MATCHING_SUBSCRIBERS)
-        count.noSubscribers = (count.noSubscribers ?? 0) + 1
-      this.#finish(outgoing)
+    outgoing.response = { reasonCode, reasonString }
+    if (isTemporary(reasonCode)) this.#allowance = 0
+    else if (!isFailure(reasonCode)) {
+      this.#options.stalls.end(outgoing.wait)
+      outgoing.wait = undefined
     }
+    this.#settleResponses()
+    if (this.#isStopping) this.#notifier.notify()
     if (this.#link !== null && this.#window.items.size === 0) {
       this.#poisonDetector.endTrial()
       this.#window.reopen(this.#link.receiveMaximum)
     }
     this.#sendUnsent()
+  }
+
+  /** Acts on PUBACKs in the order of sending, even if they have arrived in another order. */
+  #settleResponses(): void {
+    for (const outgoing of this.#sent) {
+      const { response } = outgoing
+      if (response === undefined) return
+      if (isTemporary(response.reasonCode)) {
+        if (this.#window.items.size === 0) this.#retryLater(response)
+        return
+      }
+      this.#backoff.succeeded()
+      if (this.#allowance > 0) this.#allowance++
+      if (isFailure(response.reasonCode)) {
+        const reason = reasonText(response.reasonCode, response)
+        this.#sendToDeadLetterTopic(outgoing, `the MQTT broker rejected the message: ${reason}`)
+      } else this.#accepted(outgoing, response)
+    }
+  }
+
+  #accepted(outgoing: Outgoing, { reasonCode }: Puback): void {
+    this.sentCount++
+    const count = this.#options.counts.of(outgoing.route)
+    count.out++
+    count.last = { topic: outgoing.topic }
+    if (reasonCode === REASONS.NO_MATCHING_SUBSCRIBERS)
+      count.noSubscribers = (count.noSubscribers ?? 0) + 1
+    this.#finish(outgoing)
+  }
+
+  /** Queues the sent messages as new ones, because a PUBACK ends a delivery [MQTT-4.4.0-2]. */
+  #retryLater(rejection: Puback): void {
+    const { clock } = this.#options.client
+    const reason = reasonText(rejection.reasonCode, rejection)
+    const cause = {
+      key: String(rejection.reasonCode),
+      text: `The MQTT broker responds with ${reason}. Check its limits for this client`,
+    }
+    for (const outgoing of this.#sent) {
+      outgoing.response = undefined
+      outgoing.isSent = false
+      outgoing.checks = 0
+      if (outgoing.wait !== undefined) outgoing.wait.cause = cause
+    }
+    this.#unsent = [...this.#sent, ...this.#unsent]
+    this.#sent.clear()
+    if (this.#isStopping) return
+    this.#retryTimer = clock.at(clock.monotonic() + this.#backoff.failed(), () => {
+      this.#allowance = 1
+      this.#sendUnsent()
+    })
   }
 
   /**
@@ -238,6 +306,7 @@ export class OutboundPublisher {
     const { clock } = this.#options.client
     const deadline = clock.monotonic() + timeoutMs
     this.#isStopping = true
+    this.#retryTimer?.cancel()
     while (this.#link && this.#window.items.size > 0 && clock.monotonic() < deadline) {
       await this.#notifier.wait(deadline)
     }
@@ -380,12 +449,19 @@ export class OutboundPublisher {
   #sendUnsent(): void {
     if (this.#link === null || this.#isStopping) return
     this.#window.resend((outgoing, messageId) => this.#send(outgoing, messageId))
+    // The messages that blocked the responses may have expired or become dead letters.
+    this.#settleResponses()
     let count = 0
-    while (count < this.#unsent.length && this.#window.hasRoom()) {
+    while (count < this.#unsent.length && this.#maySend()) {
       const outgoing = this.#unsent[count++]!
+      this.#sent.add(outgoing)
       this.#send(outgoing, this.#window.add(outgoing))
     }
     if (count > 0) this.#unsent.splice(0, count)
+  }
+
+  #maySend(): boolean {
+    return this.#window.hasRoom() && this.#window.items.size < this.#allowance
   }
 
   #send(outgoing: Outgoing, messageId: number): void {
@@ -427,6 +503,7 @@ export class OutboundPublisher {
 
   #sendToDeadLetterTopic(outgoing: Outgoing, reason: string): void {
     const { route, record } = outgoing
+    this.#sent.delete(outgoing)
     this.#options.stalls.end(outgoing.wait, false)
     const letter = { kafkaTopic: route.kafkaTopic, place: positionText(outgoing), record }
     this.#options.forwarder.deadLetterRecord(letter, reason, () => this.#finish(outgoing))
@@ -434,6 +511,7 @@ export class OutboundPublisher {
 
   #finish(outgoing: Outgoing): void {
     this.#options.stalls.end(outgoing.wait)
+    this.#sent.delete(outgoing)
     this.#pending.delete(outgoing)
     this.#pendingBytes -= sizeOf(outgoing.record)
     if (this.#hasRoom() || this.#isStopping) this.#notifier.notify()

@@ -23,12 +23,13 @@ import { PacketLink } from '../protocol/packet-link.ts'
 import type { PacketFormat, ReceivedPacket } from '../protocol/packets.ts'
 import { NEVER_EXPIRES, type Properties } from '../protocol/properties.ts'
 import type { Publish, Version } from '../protocol/publish.ts'
-import { isFailure, REASONS, reasonText } from '../protocol/reasons.ts'
+import { REASONS } from '../protocol/reasons.ts'
 import { connackText, disconnectText, finalRejection, missingFeature } from './rejections.ts'
 import { mayBeTakeover, mayBlameMessage, rejectsFilter } from './rejections.ts'
 import type { RetainedImports } from './retained-imports.ts'
 import { RetainedRepeats } from './retained-repeats.ts'
-import { isShared, withoutShare } from '../protocol/topic-filter.ts'
+import { ALL_RETAINED, NO_RETAINED, RETAINED_IF_NEW, Subscriber } from './subscriber.ts'
+import { withoutShare } from '../protocol/topic-filter.ts'
 import { VersionChoice } from './version-choice.ts'
 import { WithheldMessages } from './withheld-messages.ts'
 import { WebSocketClient, type WebSocketClientOptions } from '../protocol/web-socket.ts'
@@ -89,10 +90,6 @@ const RECONNECT = { initialMs: 100, maxMs: 5000 }
  */
 const ID_CONFLICT_CONNECTIONS = 5
 const SHORT_CONNECTION_MS = 2 * RECONNECT.maxMs
-/** Values of the Retain Handling option of MQTT 5. */
-const ALL_RETAINED = 0
-const RETAINED_IF_NEW = 1
-const NO_RETAINED = 2
 const ENDED_BY_PEER = /alert|closed the connection|disconnected|ECONNRESET|EPIPE/
 const VERSION_NAMES = { 4: '3.1.1', 5: '5' } as const
 /** The CONNACK codes for an unsupported protocol version in MQTT 3.1.1 and MQTT 5. */
@@ -130,9 +127,7 @@ export class RemoteBroker {
   #pendingPings = 0
   #closing: Closing | undefined
   #keepAliveSeconds = KEEPALIVE_SECONDS
-  /** The filters that await their SUBACK, by packet identifier. */
-  #pendingFilters = new Map<number, string>()
-  #lastSubscribeId = 0
+  #subscriber!: Subscriber
   /** Whether the broker supports Subscription Identifiers. */
   #hasIds = false
   /** Whether an earlier run of the bridge has created the session. */
@@ -251,6 +246,14 @@ export class RemoteBroker {
     this.#isRenewing = false
     this.#withheld = new WithheldMessages()
     this.#copies = new MessageCopies(filters, clock)
+    this.#subscriber = new Subscriber({
+      clock,
+      link,
+      isPacketIdInUse: (messageId) => this.#options.outbound?.usesPacketId(messageId) === true,
+      subscribed: () => this.#onReady(),
+      stalled: (rejection) => this.#options.log.cannotSubscribe(rejection),
+      failed: (what) => this.#fail(what),
+    })
     this.#oldSubscriptions = new OldSubscriptions({
       clock,
       link,
@@ -341,7 +344,8 @@ export class RemoteBroker {
         this.#oldSubscriptions.responded(packet.granted)
         break
       case 'suback':
-        this.#onSubscribed(packet.messageId!, packet.granted as readonly number[], packet.ofFive)
+        this.#copies.isSubscribed = true
+        this.#subscriber.responded(packet.messageId!, Number(packet.granted[0] ?? 0), packet.ofFive)
         break
       case 'disconnect':
         this.#onDisconnect(packet.reasonCode ?? REASONS.SUCCESS, packet.ofFive)
@@ -352,7 +356,7 @@ export class RemoteBroker {
 
   #onDisconnect(code: number, properties: Properties | undefined): void {
     const reason = disconnectText(code, properties)
-    const [filter] = this.#state === 'subscribing' ? this.#pendingFilters.values() : []
+    const filter = this.#subscriber.pendingFilter()
     if (filter !== undefined && rejectsFilter(code))
       this.#fail(`rejected the subscription to ${filter} with ${reason}.`)
     else this.#end(code, `the broker sent DISCONNECT with ${reason}`)
@@ -465,55 +469,24 @@ export class RemoteBroker {
 
   /**
    * Subscribes on every connection. A session that is present may have lost its subscriptions in a
-   * crash of the broker, or to another client with the same ID. Each filter has its own packet,
-   * because a packet has only one Subscription Identifier.
+   * crash of the broker, or to another client with the same ID.
    */
   #subscribe(): void {
     const { filters, imports } = this.#options
     if (this.#isSessionSubscribed) this.#retainedRepeats.renewed()
     this.#copies.isSubscribed = this.#isSessionSubscribed
-    this.#pendingFilters = new Map()
-    this.#lastSubscribeId = 0
     for (const filter of filters) {
       const atFirst = imports.isMissing(withoutShare(filter)) ? ALL_RETAINED : RETAINED_IF_NEW
-      let retainHandling = this.#isSessionSubscribed ? NO_RETAINED : atFirst
+      const retainHandling = this.#isSessionSubscribed ? NO_RETAINED : atFirst
       const mayRepeat = retainHandling === ALL_RETAINED || imports.mayRepeat(filter)
+      const id = this.#hasIds ? subscriptionIdOf(filter) : undefined
       if (mayRepeat && this.#hasIds && this.#isSessionInherited && !this.#isSessionSubscribed) {
         const importId = subscriptionIdOf(`\0${filter}`)
         this.#importIds.set(importId, new Set())
-        this.#sendSubscribe(filter, retainHandling, importId)
-        retainHandling = NO_RETAINED
-      }
-      this.#sendSubscribe(filter, retainHandling, subscriptionIdOf(filter))
+        const replacement = { filter, retainHandling: NO_RETAINED, id }
+        this.#subscriber.subscribe({ filter, retainHandling, id: importId, replacement })
+      } else this.#subscriber.subscribe({ filter, retainHandling, id })
     }
-  }
-
-  #sendSubscribe(topic: string, rh: number, subscriptionIdentifier: number): void {
-    // The messages that will be resent still have their identifiers [MQTT-2.2.1-3].
-    do this.#lastSubscribeId++
-    while (this.#options.outbound?.usesPacketId(this.#lastSubscribeId) === true)
-    const messageId = this.#lastSubscribeId
-    this.#pendingFilters.set(messageId, topic)
-    // Without Retain As Published, the broker clears the flag of live messages.
-    const subscriptions = [{ topic, qos: 1 as const, nl: !isShared(topic), rap: true, rh }]
-    const properties = this.#hasIds ? { subscriptionIdentifier } : {}
-    const fits = this.#link!.sendIfFits({ cmd: 'subscribe', messageId, subscriptions, properties })
-    if (!fits) this.#fail(`has a maximum packet size that is too small to subscribe to ${topic}.`)
-  }
-
-  #onSubscribed(
-    messageId: number,
-    [reasonCode = 0]: readonly number[],
-    properties?: Properties,
-  ): void {
-    const filter = this.#pendingFilters.get(messageId)
-    if (!this.#pendingFilters.delete(messageId)) return
-    this.#copies.isSubscribed = true
-    const reason = this.#link!.version === 5 ? ` with ${reasonText(reasonCode, properties)}` : ''
-    if (isFailure(reasonCode)) this.#fail(`rejected the subscription to ${filter}${reason}.`)
-    else if (reasonCode === 0)
-      this.#fail(`grants only QoS 0 for ${filter}, so messages could be lost. Allow QoS 1 there.`)
-    else if (this.#pendingFilters.size === 0) this.#onReady()
   }
 
   #onReady(): void {
