@@ -5,6 +5,7 @@
 // NODE_EXTRA_CA_CERTS.
 import type { WebAccess } from '../net/network.ts'
 import { type CallResponse, callRest, type RestCall } from '../net/rest/call.ts'
+import { retryAfterMsOf } from '../net/rest/temporary-errors.ts'
 import type { ClientTls } from '../net/tls-network.ts'
 import { clientTls, type ReadFile } from './configured-stores.ts'
 
@@ -34,8 +35,12 @@ export async function loadKeys(
   const web = webAccess?.()
   if (web === undefined) throw new Error('this broker cannot fetch HTTP URLs')
   const tls = { ...providerTls(withJvmTruststore(options, web), read), checksHost: true }
-  const { status, body } = await callProvider({ ...web, stopped }, url, { method: 'GET', tls })
-  if (status >= 300) throw new Error(`the server responded with HTTP status ${status}`)
+  const response = await callProvider({ ...web, stopped }, url, { method: 'GET', tls })
+  const { status, body } = response
+  if (status >= 300) {
+    const error = new Error(`the server responded with HTTP status ${status}`)
+    throw Object.assign(error, { retryAfterMs: retryAfterMsOf(web.clock, response) })
+  }
   if (!body.trim().startsWith('{')) throw new Error('the response is not a JSON object')
   return body.trim()
 }

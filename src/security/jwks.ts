@@ -2,6 +2,7 @@
 // for the first token and again after sasl.oauthbearer.jwks.endpoint.refresh.ms, or sooner if a
 // token names an unknown key.
 import type { Clock } from '../../base/clock.ts'
+import { HttpRetries } from '../net/rest/temporary-errors.ts'
 import { shownUrl } from './identity-provider.ts'
 import { InvalidToken, parseJwt, type ValidToken } from './jwt.ts'
 import { checkSigned, type JsonWebKeyOfSet, parseJwks, type SignedRules } from './signed-jwt.ts'
@@ -17,8 +18,12 @@ export interface JwksOptions {
   readonly retryMs: number
 }
 
+/** How long an authentication waits for a missing key while the server has temporary errors. */
+const KEY_WAIT_MS = 5000
+
 export class Jwks {
   readonly #options: JwksOptions
+  readonly #retries = new HttpRetries()
   #keys: readonly JsonWebKeyOfSet[] = []
   #loadedAt = -Infinity
   #triedAt = -Infinity
@@ -37,9 +42,11 @@ export class Jwks {
     const isOld = now - this.#loadedAt >= refreshMs
     const isUnknown = kid !== undefined && !this.#keys.some((key) => key.kid === kid)
     if ((isOld || isUnknown) && now - this.#triedAt >= retryMs) {
-      this.#loading ??= this.load().finally(() => {
-        this.#loading = undefined
-      })
+      this.#loading ??= this.load(isUnknown || this.#keys.length === 0 ? KEY_WAIT_MS : 0).finally(
+        () => {
+          this.#loading = undefined
+        },
+      )
     }
     // After a failed load, wait only if the key is unknown. Otherwise a hanging server would delay
     // every authentication.
@@ -53,13 +60,13 @@ export class Jwks {
 
   /**
    * Loads the keys. As in Apache Kafka, the old keys stay in use if loading fails. A revoked key is
-   * then still accepted, so a warning is logged.
+   * then still accepted, so a warning is logged. Temporary errors are retried for `timeoutMs`.
    */
-  async load(): Promise<void> {
+  async load(timeoutMs = 0): Promise<void> {
     const { clock, url, load, warn } = this.#options
     this.#triedAt = clock.monotonic()
     try {
-      this.#keys = parseJwks(await load())
+      this.#keys = parseJwks(await this.#retries.run(clock, load, { timeoutMs }))
       this.#loadedAt = clock.monotonic()
       this.#failure = undefined
     } catch (error) {

@@ -6,6 +6,7 @@
 // clientSecret, scope and ssl.*. A file: URL is reread at each authentication. Nodes use the same
 // settings between each other, except header.urlencode, with or without the listener's prefix.
 import type { Clock } from '../../base/clock.ts'
+import { HttpRetries, retryAfterMsOf } from '../net/rest/temporary-errors.ts'
 import { LoginRejected, LoginInterrupted } from '../net/session.ts'
 import type { ClientTls } from '../net/tls-network.ts'
 import type { ReadFile } from './configured-stores.ts'
@@ -113,9 +114,12 @@ function credentialsOf(
 function sharedTokens(request: TokenRequest): TokenSource {
   let held: CachedToken | undefined
   let pendingToken: Promise<CachedToken> | undefined
+  // The client repeats an interrupted authentication, so this only enforces Retry-After.
+  const retries = new HttpRetries()
   return async (transport) => {
     if (held !== undefined && transport.clock.now() < held.renewAt) return held.text
-    const requested = (pendingToken ??= requestToken(request, transport)
+    const requested = (pendingToken ??= retries
+      .run(transport.clock, () => requestToken(request, transport), { timeoutMs: 0 })
       .then((token) => (held = token))
       .finally(() => {
         pendingToken = undefined
@@ -156,10 +160,10 @@ async function requestToken(
   if (response.status < 200 || response.status >= 300) {
     // Show only the error code, because other parts of the response may echo the secret.
     const code = typeof error === 'string' && /^\w{1,60}$/.test(error) ? `: ${error}` : ''
-    const isTemporary = response.status >= 500 || response.status === 408 || response.status === 429
-    throw new (isTemporary ? LoginInterrupted : LoginRejected)(
-      `${server} responded with HTTP status ${response.status}${code}`,
-    )
+    const message = `${server} responded with HTTP status ${response.status}${code}`
+    const retryAfterMs = retryAfterMsOf(transport.clock, response)
+    if (retryAfterMs === undefined) throw new LoginRejected(message)
+    throw Object.assign(new LoginInterrupted(message), { retryAfterMs })
   }
   const given = access ?? id
   const text = typeof given === 'string' ? given.trim() : ''

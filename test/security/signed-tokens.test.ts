@@ -8,6 +8,7 @@ import { VirtualClock } from '../../base/virtual-clock.ts'
 import { connectClient, isRetriableError } from '../../src/client/index.ts'
 import { clientSecurity } from '../../src/security/client-security.ts'
 import { Jwks } from '../../src/security/jwks.ts'
+import { passed } from '../net/rest/played.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
 import { writeFile } from '../../storage/fs/whole-file.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
@@ -190,6 +191,18 @@ test('uses a token until it expires while the token endpoint is failing', async 
   await (await settled(way.connect())).close()
 })
 
+test("sends no token request before the endpoint's Retry-After", async () => {
+  const server = await start()
+  const way = await wayWith({})
+  const { respond } = server
+  server.respond = () => ['429 Later\r\nRetry-After: 20\r\nX-End:', '']
+  for (let i = 0; i < 2; i++) await expect(settled(way.connect())).rejects.toThrow('status 429')
+  expect(server.requests).toHaveLength(1)
+  server.respond = respond
+  bench.advance(20_000)
+  await (await settled(way.connect())).close()
+})
+
 test('does not fall back on a token that could expire on its way to the broker', async () => {
   const server = await start()
   const way = await wayWith({})
@@ -323,6 +336,31 @@ test('a broker keeps using its cached keys while the JWKS cannot be reloaded', a
   }
   // One warning per outage.
   expect(lines).toEqual(Array(2).fill(expect.stringMatching(/it is away.*previously loaded keys/)))
+})
+
+test('an authentication waits for keys after a temporary error of the JWKS endpoint', async () => {
+  const clock = new VirtualClock()
+  const busy = Object.assign(new Error('HTTP status 429'), { retryAfterMs: 1000 })
+  const load = vi.fn<() => Promise<string>>().mockRejectedValueOnce(busy).mockResolvedValue(KEYS)
+  const jwks = new Jwks({
+    clock,
+    url: 'http://idp',
+    load,
+    warn() {},
+    refreshMs: 9000,
+    retryMs: 100,
+  })
+  const rules = {
+    principalClaim: 'sub',
+    scopeClaim: 'scope',
+    issuer: null,
+    audiences: ['kafka'],
+    allowsUnverifiedAudience: false,
+    clockSkewMs: 0,
+  }
+  const checking = jwks.check(signed(clock.now()), rules)
+  await passed(clock, 1100)
+  expect((await checking).name).toBe('rules')
 })
 
 test('authentication with a known key does not wait again for a failed JWKS endpoint', async () => {

@@ -26,7 +26,7 @@ export const BOUNDED_SPREADS: Readonly<Record<string, number>> = {
   'src/simulation/simulated-quorum.ts': 1,
   'src/simulation/simulation.ts': 1,
   'src/addons/mqtt/protocol/properties.ts': 1,
-  'src/addons/registry/serde/registry-client.ts': 1,
+  'src/addons/registry/serde/registry-http.ts': 1,
   'src/addons/streams/dsl/k-table.ts': 1,
   'src/testing/control-port/cluster-routes.ts': 1,
   'src/testing/brokers/nodes.ts': 1,

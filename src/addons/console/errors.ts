@@ -50,10 +50,8 @@ export async function requireSeen(
 
 /** Rethrows the error of a change. If the connection failed, it may still have been made. */
 export function rethrowForChange(error: unknown): never {
-  const isLost =
-    error instanceof PeerError ||
-    (error instanceof RegistryError && (error.status === 0 || error.status >= 500))
-  if (!isLost) throw error
+  // The registry client says so in its own errors.
+  if (!(error instanceof PeerError)) throw error
   const message = errorMessageOf(error).replace(/\.?$/, '.')
   throw new ConsoleError(`${message} ${UNKNOWN_OUTCOME}`, 502, error)
 }

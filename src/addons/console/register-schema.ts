@@ -31,6 +31,7 @@ export async function registerSchema(
 
 function explain(error: unknown): never {
   if (!(error instanceof RegistryError) || error.status < 400 || error.status >= 500) throw error
+  if (error.isOutcomeUnknown) throw error
   const isDenied = error.status === 401 || error.status === 403
   const hint = isDenied
     ? ' To register as another user, run samsa console with USER:PASSWORD@ in the URL of ' +

@@ -89,7 +89,7 @@ export interface Registered {
   /** Null if the registry did not report it. */
   readonly version: number | null
   /** False if the subject already had this schema. */
-  readonly isNew: boolean
+  readonly isNew: boolean | null
 }
 
 export interface SubjectInfo {

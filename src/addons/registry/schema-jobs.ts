@@ -1,5 +1,6 @@
 // Defines the jobs that need a parsed schema. Jobs consist of plain values, so that a worker thread
 // can run them. This file does not depend on subjects or the schemas topic.
+import { UnresolvedName } from './formats/errors.ts'
 import {
   incompatibilities,
   InvalidSchema,
@@ -65,7 +66,12 @@ function formatSchema(source: SchemaSource, form: string): string[] {
   } catch (error) {
     if (!(error instanceof InvalidSchema)) throw error
     schema = parseSchema(source)
-    newSchemaErrors.push(error.message)
+    // Without validation, an unresolved name would accept every value.
+    const advice =
+      error instanceof UnresolvedName
+        ? 'Add a reference with that name.'
+        : 'To accept such schemas, send {"validateNewSchemas": false} to PUT /config.'
+    newSchemaErrors.push(`${error.message} ${advice}`)
   }
   return [form === 'normalized' ? schema.normalized() : schema.formatted(form), ...newSchemaErrors]
 }

@@ -71,10 +71,7 @@ export class SchemaTexts {
         this.#addToCache(keyOf({ ...source, text: formatted[0] }, 'canonical'), formatted)
     }
     const [text, newSchemaErrors] = formatted
-    if (validates && newSchemaErrors !== undefined) {
-      const advice = 'To accept such schemas, send {"validateNewSchemas": false} to PUT /config.'
-      throw parseError(source.type, `${newSchemaErrors} ${advice}`)
-    }
+    if (validates && newSchemaErrors !== undefined) throw parseError(source.type, newSchemaErrors)
     return text
   }
 

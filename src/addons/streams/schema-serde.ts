@@ -1,6 +1,6 @@
 // A serde for Confluent's wire format, with Avro, Protobuf or JSON Schema. The format libraries are
 // loaded on first use.
-import { systemClock } from '../../../base/clock.ts'
+import { keepProcessAlive, systemClock } from '../../../base/clock.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import { invalid } from './arguments.ts'
 import { FIND_OUTDATED } from './schema-watch.ts'
@@ -57,17 +57,23 @@ export async function schemaSerde<T = unknown>(
   const { openValueSerde, RegistryClient } = await import('../registry/bundled-formats.ts')
   const tls = { checksHost: true, trusted: ca === undefined ? undefined : [ca] }
   const registry = new RegistryClient({ url, tls, network: tcpNetwork(), clock: systemClock() })
-  const serde = await openValueSerde(registry, {
+  const opening = openValueSerde(registry, {
     subject,
     schema: schema === undefined ? undefined : { type: schemaType, text: schema, references },
     isLookUp: options.autoRegister === false,
     message: options.message,
     avroLengthPrefix: options.avroLengthPrefix,
   })
+  // Between two attempts, the client has no open socket that would keep the process alive.
+  const serde = await keepProcessAlive(() => opening)
+  const prepare = (bytes: Uint8Array) => {
+    const pending = serde.prepare(bytes)
+    return pending && keepProcessAlive(() => pending)
+  }
   const deserialize = (bytes: Uint8Array) => {
     const value = serde.deserialize(bytes)
     return check === undefined ? (value as T) : check(value)
   }
   const watched = { [FIND_OUTDATED]: () => registry.findOutdated() }
-  return { ...serde, ...watched, deserialize }
+  return { ...serde, ...watched, prepare, deserialize }
 }

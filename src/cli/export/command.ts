@@ -18,6 +18,7 @@ import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, listAdvice, withClient } from '../shared/connection.ts'
 import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { shellWord, withProgramName } from '../shared/hints.ts'
+import { registryOptions } from '../shared/registry-options.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
 import { StagingFolder } from './staging-folder.ts'
 
@@ -201,7 +202,7 @@ async function registryOf(
   const url = options['schema-registry'] ?? (await ownRegistryUrl(context, options))
   if (url === undefined) return undefined
   const formats = await import('../../addons/registry/bundled-formats.ts')
-  return new formats.RegistryClient({ url, network: await context.network(), clock: context.clock })
+  return new formats.RegistryClient(await registryOptions(context, url))
 }
 
 function lineOf({ name, records, isTruncated }: ExportedTopic): string {

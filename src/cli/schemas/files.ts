@@ -3,7 +3,6 @@ import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
 import type { SchemaToRegister } from '../../addons/registry/serde/index.ts'
 import { isSchemaError } from '../../addons/registry/serde/schema-errors.ts'
-import { nullIfRejected } from '../../addons/registry/serde/subject-admin.ts'
 import { referenceAdvice, withReferences } from '../shared/schema-files.ts'
 import { print, printMessage, type Run } from './request.ts'
 import { explainMissing } from './subjects.ts'
@@ -22,9 +21,9 @@ export async function register(run: Run): Promise<number> {
   const place = placeText(subject, version, id)
   const message = isNew
     ? `Registered ${options.schema} as ${place}`
-    : `${options.schema} is already ${place}`
+    : `${options.schema} is ${isNew === false ? 'already ' : ''}${place}`
   printMessage(run, { subject, version, id, isNew }, message)
-  const latest = isNew ? version : await registry.latestVersion(subject)
+  const latest = isNew === false ? await registry.latestVersion(subject) : version
   if (latest !== version)
     run.context.error(`samsa: The latest version is still ${latest}, which producers may use.\n`)
   return 0
@@ -50,22 +49,39 @@ export async function check(run: Run): Promise<number> {
   const lines = [
     ...wrapText(`${options.schema} is ${known || verdict}${isCompatible ? '' : ':'}`),
     ...details,
+    ...(isCompatible ? [] : await adviceFor(run, schema)),
   ]
   print(run, [{ subject, isCompatible, level, isNewSubject, reasons }], lines)
   return isCompatible ? 0 : EXIT_FAILURE
 }
 
+/** A registry's reasons are only text, so our own parser finds out if a reference is missing. */
+function adviceFor(
+  { registry, subjects, options }: Run,
+  schema: SchemaToRegister,
+): Promise<string[]> {
+  return registry.validate(subjects[0]!, schema, true).then(
+    () => [],
+    (error: unknown) => {
+      if (!isSchemaError(error)) throw error
+      const advice = referenceAdvice(error, '--reference', options['schema-registry']).trim()
+      return advice === '' ? [] : [advice]
+    },
+  )
+}
+
 /** A schema that the subject has would otherwise pass as a compatible change. */
 async function knownAs(
-  { registry, subjects }: Run,
+  { formats, registry, subjects }: Run,
   schema: SchemaToRegister,
   registeredId: number | undefined,
 ): Promise<string | undefined> {
   const subject = subjects[0]!
-  const lookUp = () => registry.submit(subject, schema, { isLookUp: true }).catch(nullIfRejected)
+  const lookUp = () =>
+    registry.submit(subject, schema, { isLookUp: true }).catch(formats.nullIfRejected)
   const id = registeredId ?? (await lookUp())
   if (id === null) return undefined
-  const version = (await registry.versionIn(subject, id).catch(nullIfRejected)) ?? null
+  const version = (await registry.versionIn(subject, id).catch(formats.nullIfRejected)) ?? null
   return `already ${placeText(subject, version, id)}, so no change was checked`
 }
 

@@ -121,7 +121,8 @@ async function deleteForGood(run: Run, subject: string): Promise<number[]> {
     })
   return formats.deleteVersions(registry, subject, target, true).catch((error: SchemaError) => {
     if (hidden.length === 0) return explainMissing(run, subject)(error)
-    const state = `The delete in ${subject} is only a soft delete so far.`
+    const extent = error.isOutcomeUnknown ? 'at least a soft delete' : 'only a soft delete so far'
+    const state = `The delete in ${subject} is ${extent}.`
     throw new StartFailure(`${error.message} ${state}`, EXIT_FAILURE, error)
   })
 }

@@ -9,6 +9,7 @@ import type { ColumnType } from '../../addons/record-files/table-cells.ts'
 import { columnTypesOf } from '../../addons/seed/column-types.ts'
 import type { Arguments } from './arguments.ts'
 import type { CommandContext } from './context.ts'
+import { registryOptions } from './registry-options.ts'
 import { isSchemaText, schemaOfFile, unresolvedNameIn } from './schema-files.ts'
 
 const text = <Value extends string>(value: Value, doc: string) =>
@@ -138,7 +139,7 @@ export async function registryConnector(
   formats: Formats,
   url: string,
 ): Promise<() => RegistryClient> {
-  const options = { url, network: await context.network(), clock: context.clock }
+  const options = await registryOptions(context, url)
   const connect = () => new formats.RegistryClient(options)
   try {
     connect()

@@ -24,6 +24,8 @@ export interface RestCall {
    * repeat, because a server may close an idle connection at any time (RFC 9112, 9.5).
    */
   readonly idle?: IdleConnections | undefined
+  /** Called when the request is sent. If the call fails earlier, the server has not seen it. */
+  readonly onSend?: () => void
 }
 
 interface Host {
@@ -31,7 +33,10 @@ interface Host {
   readonly clock: Clock
 }
 
-export type CallResponse = Required<RestResponse> & { readonly location?: string | undefined }
+export type CallResponse = Required<RestResponse> & {
+  readonly location?: string | undefined
+  readonly retryAfter?: string | undefined
+}
 
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024
 
@@ -87,6 +92,7 @@ function callOnce(
 
 function exchange(stream: SocketStream, call: RestCall): Promise<CallResponse> {
   const { to, method, target: path, headers, body } = call
+  call.onSend?.()
   return new Promise((resolve, reject) => {
     const options = { ...to, defaultPort: -1, method, path, createConnection: () => stream }
     const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) }
@@ -105,6 +111,7 @@ function exchange(stream: SocketStream, call: RestCall): Promise<CallResponse> {
             status: response.statusCode!,
             type: response.headers['content-type'] ?? 'application/json',
             location: response.headers.location,
+            retryAfter: response.headers['retry-after'],
             body: Buffer.concat(chunks).toString(),
           })
         })

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { rowOf } from '../../../src/addons/console/previews.ts'
 import { rethrowForChange } from '../../../src/addons/console/errors.ts'
 import { RegistryError } from '../../../src/addons/registry/serde/index.ts'
+import { PeerError } from '../../../src/net/peer.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
 
 function draft(text: string, more = {}) {
@@ -91,7 +92,7 @@ test('marks a row whose header list is truncated', () => {
 })
 
 test('reports an unknown outcome only for a change that got no response', () => {
-  const unreachable = new RegistryError('Cannot reach the schema registry: timed out', 0)
+  const unreachable = new PeerError('REQUEST_TIMED_OUT', 'The request timed out')
   expect(() => rethrowForChange(unreachable)).toThrow('timed out. The outcome is unknown.')
   const rejected = new RegistryError('The schema is incompatible.', 409)
   expect(() => rethrowForChange(rejected)).toThrow(/^The schema is incompatible\.$/)

@@ -206,7 +206,10 @@ function newRegistry() {
       body: Buffer.from(body ?? ''),
     }).then(
       (response) => ({ status: response.status ?? 200, body: response.body }),
-      (error) => ({ status: error.status, body: error.message }),
+      ({ status, errorCode, message }) => ({
+        status,
+        body: JSON.stringify({ error_code: errorCode, message }),
+      }),
     )
   }
   return {

@@ -36,3 +36,15 @@ test.each([
   const { code, out, error } = await run(words, { folder: 'branch' })
   expect([code === 0, out + error]).toEqual([passes, expect.stringMatching(message)])
 })
+
+// In the built program, the registry client has its own copy of each error class.
+test('the program passes a compatible change of a registered schema', async () => {
+  const { ok } = await repository({
+    ...checkout('main', ID),
+    ...checkout('branch', ID, { name: 'n', type: 'int', default: 0 }),
+  })
+  const run = 'run --no-project --schema-registry --seed main/seed --'.split(' ')
+  const check = 'schemas check orders-value --schema branch/seed/order.avsc'.split(' ')
+  const out = await ok([...run, process.execPath, await samsaProgram(), ...check])
+  expect(out).toContain('is compatible with orders-value')
+})

@@ -21,6 +21,10 @@ const FILES = {
   'cart.avsc': '{"type":"record","name":"Cart","fields":[{"name":"o","type":"Order"}]}',
   'item.proto': 'syntax = "proto3"; message Item { int32 n = 1; }',
   'box.proto': 'syntax = "proto3"; import "item.proto"; message Box { Item i = 1; }',
+  'empty.avsc': '',
+  'empty.proto': '\n',
+  'ref.json': '{"properties":{"size":{"$ref":"size.json"}}}',
+  'size.json': '{"type":"string"}',
   'size.txt': '{"type":"enum","name":"Size","symbols":["S"]}',
 }
 
@@ -60,12 +64,12 @@ async function setUp({ isLikeKarapace = false } = {}) {
   return { samsa, json, requests, url, files }
 }
 
-test('lists subjects with one request, and their versions', async () => {
+test('lists subjects without a request for each, and their versions', async () => {
   const { samsa, json, requests } = await setUp()
   await samsa('schemas register a/b --schema /size.txt --type avro')
   requests.length = 0
   expect(await samsa('schemas')).toEqual({ code: 0, out: 'a/b\no-value\n', error: '' })
-  expect(requests).toEqual(['GET /subjects'])
+  expect(requests).toEqual(['GET /subjects', 'GET /subjects?limit=1000000&offset=2'])
   expect((await samsa('schemas versions')).out).toBe(
     'SUBJECT  VERSION  ID  TYPE\na/b      1        3   AVRO\n' +
       'o-value  1        1   AVRO\no-value  2        2   AVRO\n',
@@ -124,6 +128,27 @@ test.each([false, true])(
       }
     }
     expect(codes.join('')).toBe('0111111101110011')
+  },
+)
+
+test.each(['check', 'register'])('%s rejects an empty file', async (action) => {
+  const { samsa } = await setUp()
+  for (const file of ['/empty.avsc', '/empty.proto']) {
+    const { code, out, error } = await samsa(`schemas ${action} o-value --schema ${file}`)
+    expect([code, out + error]).toEqual([1, expect.stringContaining('The schema is empty.')])
+  }
+})
+
+test.each(['check', 'register'])(
+  '%s advises --reference for an unresolved $ref',
+  async (action) => {
+    const { samsa } = await setUp()
+    const line = `schemas ${action} ref --schema /ref.json`
+    const { out, error } = await samsa(line)
+    expect(out + error).toContain('--reference NAME=SUBJECT')
+    expect(out + error).not.toContain('validateNewSchemas')
+    await samsa('schemas register size --schema /size.json')
+    expect((await samsa(`${line} --reference size.json=size`)).code).toBe(0)
   },
 )
 

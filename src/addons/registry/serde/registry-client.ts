@@ -2,13 +2,7 @@
 // and caches the parsed results. A registry that has lost its data gives the same IDs to other
 // schemas, so a schema for writing is always fetched, and replaces what is cached under its ID.
 import { createHash } from 'node:crypto'
-import type { Clock } from '../../../../base/clock.ts'
-import { getOrCreate } from '../../../../base/maps.ts'
-import { startOf } from '../../../../base/printable.ts'
-import type { Network } from '../../../net/network.ts'
-import type { ClientTls } from '../../../net/tls-network.ts'
-import { callRest, type RestCall } from '../../../net/rest/call.ts'
-import { IdleConnections } from '../../../net/rest/idle-connections.ts'
+import { maxOf } from '../../../../base/arrays.ts'
 import type { ResolvedReference, Schema, SchemaType } from '../formats/format.ts'
 import {
   InvalidSchema,
@@ -19,28 +13,16 @@ import {
 } from '../formats/format.ts'
 import { parseProto } from '../formats/protobuf/syntax.ts'
 import { wellKnownFile } from '../formats/protobuf/well-known.ts'
-import { truncateText } from '../formats/errors.ts'
 import { contextPrefixOf, inContextOf, withoutContext } from './contexts.ts'
+import { RegistryError, RegistryHttp, type RegistryHttpOptions } from './registry-http.ts'
 import { INVALID_SCHEMA } from './schema-errors.ts'
 import type { SchemaKey } from './wire.ts'
 
-export interface RegistryOptions {
-  /**
-   * The registry URL, such as `https://user:password@host:8081/path`. Comma-separated URLs are
-   * tried in order, except that the most recently successful one comes first.
-   */
-  readonly url: string
-  readonly network: Network
-  readonly clock: Clock
-  /** The credentials for HTTP Basic authentication. They override any credentials in the URL. */
-  readonly login?: { readonly username: string; readonly password: string } | undefined
-  /** The TLS settings for https URLs (default: the CA certificates that Node trusts). */
-  readonly tls?: ClientTls | undefined
-  readonly timeoutMs?: number
+export { RegistryError }
+
+export interface RegistryOptions extends RegistryHttpOptions {
   /** Default: FAILURE_KEPT_MS. */
   readonly failureKeptMs?: number
-  /** Replaces HTTP, for a registry in this process. */
-  readonly send?: (call: RestCall) => Promise<{ readonly status: number; readonly body: string }>
 }
 
 export interface SchemaReference {
@@ -87,35 +69,24 @@ export interface SubjectVersion extends RegisteredSchema {
   readonly references: readonly SchemaReference[]
 }
 
-export class RegistryError extends Error {
-  override readonly name = 'RegistryError'
-  /**
-   * The HTTP status, or 0 if the registry could not be reached. It is also 400 for an invalid
-   * registry URL, and 502 for a response with unexpected content.
-   */
-  readonly status: number
-  /** Confluent's error code, such as 40403. */
-  readonly code: number | undefined
-
-  constructor(message: string, status: number, code?: number) {
-    super(message)
-    this.status = status
-    this.code = code
-  }
+interface CompatibilityConfig {
+  readonly level: string
+  /** Whether a new version is compared only with those of its `compatibilityGroup`. */
+  readonly hasGroups: boolean
 }
 
 export const MAX_CACHED_SCHEMAS = 1000
 /** The maximum total length of the cached schemas and their references, in characters. */
 const MAX_CACHED_LENGTH = 16 * 1024 * 1024
 /**
- * How long a failed lookup is cached. Without this, every record with the same ID would cause a
- * request.
+ * How long a failed lookup is cached, unless its status is temporary. Without this, every record
+ * with the same ID would cause a request.
  */
 export const FAILURE_KEPT_MS = 5000
-const TIMEOUT_MS = 10_000
-/** A registry waits up to 20 s for Kafka before it responds to a registration. */
-const REGISTER_TIMEOUT_MS = 25_000
-const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
+/** The maximum length of a list that is read in pages. */
+const MAX_LISTED = 1_000_000
+/** Apicurio lists only this many versions of a subject, whatever the `offset`. */
+const TRUNCATED_VERSIONS = 500
 
 interface Entry {
   readonly pending: Promise<RegisteredSchema>
@@ -152,9 +123,7 @@ interface SchemaResponse {
 
 export class RegistryClient {
   readonly #options: RegistryOptions
-  /** The registry URLs. The most recently successful URL comes first. */
-  readonly #urls: URL[]
-  readonly #idle = new Map<URL, IdleConnections>()
+  readonly #http: RegistryHttp
   /** The schema cache, with the least recently used entry first. */
   readonly #cache = new Map<SchemaKey, Entry>()
   #cachedLength = 0
@@ -164,7 +133,7 @@ export class RegistryClient {
   /** Throws RegistryError if a URL is invalid. No request is sent yet. */
   constructor(options: RegistryOptions) {
     this.#options = options
-    this.#urls = options.url.split(/,\s*(?=https?:)/).map(parseUrl)
+    this.#http = new RegistryHttp(options)
   }
 
   /**
@@ -189,7 +158,8 @@ export class RegistryClient {
           return (entry.found = { id: typeof key === 'number' ? key : id, ...parsed })
         },
         (error: unknown) => {
-          entry.failure = { error, until: this.#options.clock.monotonic() + failureKeptMs }
+          const keptMs = error instanceof RegistryError && error.isTemporary ? 0 : failureKeptMs
+          entry.failure = { error, until: this.#options.clock.monotonic() + keptMs }
           throw error
         },
       ),
@@ -259,7 +229,7 @@ export class RegistryClient {
 
   /** Returns all versions of a subject, oldest first, including soft-deleted ones. */
   async history(subject: string): Promise<SubjectVersion[]> {
-    const numbers = (await this.#list(`${pathOf(subject)}/versions?deleted=true`)).map(Number)
+    const numbers = await this.versions(subject, { withDeleted: true })
     const versions: SubjectVersion[] = []
     for (const version of numbers.sort((a, b) => a - b)) {
       const found = await this.#fetchSchema(
@@ -277,22 +247,33 @@ export class RegistryClient {
    * context, as in `schema`.
    */
   async subjectsOf(id: number, subject = ''): Promise<string[]> {
-    const path = `/schemas/ids/${id}/subjects?deleted=true${subjectQuery(subject, '&')}`
-    return (await this.#list(path)).map(String)
+    const query = `?deleted=true${subjectQuery(subject, '&')}`
+    const subjects = await this.#allPages(`/schemas/ids/${id}/subjects${query}`).catch(ifNotFound)
+    if (subjects !== undefined) return subjects.map(String)
+    // Karapace has only this list. It is not the first choice, because Redpanda ignores `deleted`.
+    const versions = await this.#subjectVersions(`/schemas/ids/${id}/versions${query}`)
+    return [...new Set(versions.map((each) => each.subject))]
   }
 
   /** Sends any request of the registry's API, and resolves with the parsed response. */
   request(method: string, path: string, body?: object): Promise<unknown> {
-    return this.#call(method, path, body)
+    return this.#http.call(method, path, body)
   }
 
   async subjects({ withDeleted = false } = {}): Promise<string[]> {
-    return (await this.#list(`/subjects${withDeleted ? '?deleted=true' : ''}`)).map(String)
+    return (await this.#allPages(`/subjects${withDeleted ? '?deleted=true' : ''}`)).map(String)
   }
 
   async versions(subject: string, { withDeleted = false } = {}): Promise<number[]> {
     const query = withDeleted ? '?deleted=true' : ''
-    return (await this.#list(`${pathOf(subject)}/versions${query}`)).map(Number)
+    const numbers = (await this.#list(`${pathOf(subject)}/versions${query}`)).map(Number)
+    if (numbers.length !== TRUNCATED_VERSIONS) return numbers
+    const find = (version: number | 'latest') =>
+      this.storedVersion(subject, version, { withDeleted }).catch(ifNotFound)
+    const latest = Math.min((await find('latest'))?.version ?? 0, MAX_LISTED)
+    for (let version = maxOf(numbers) + 1; version <= latest; version++)
+      if (await find(version)) numbers.push(version)
+    return numbers
   }
 
   async storedVersion(
@@ -316,36 +297,50 @@ export class RegistryClient {
    * or the registry's default. The subject '' stands for that default.
    */
   async effectiveCompatibility(subject: string): Promise<{ level: string; isInherited: boolean }> {
-    const own = configPathOf(subject)
-    // Only `defaultToGlobal` finds the level of a context, but not every registry supports it.
-    for (const path of [own, `${own}?defaultToGlobal=true`, '/config']) {
-      const config = (await this.#call('GET', path).catch((error: RegistryError) => {
-        if (error.status !== 404 || path === '/config') throw error
-        return null
-      })) as { compatibilityLevel?: unknown; compatibility?: unknown } | null
-      const level = config?.compatibilityLevel ?? config?.compatibility
-      if (typeof level === 'string') return { level, isInherited: path !== own }
-    }
-    throw this.unexpectedResponse()
+    const { level } = await this.effectiveConfig(subject)
+    if (subject === '') return { level, isInherited: false }
+    // For a subject without a level of its own, Apicurio responds with its built-in default.
+    const own = await this.#config(configPathOf(subject)).catch(ifNotFound)
+    return { level, isInherited: own?.level !== level }
+  }
+
+  /** Returns the settings with which the registry checks a new version of the subject. */
+  async effectiveConfig(subject: string): Promise<CompatibilityConfig> {
+    // Karapace responds with 404 for a subject that does not exist yet.
+    const path = `${configPathOf(subject)}?defaultToGlobal=true`
+    const found = subject === '' ? undefined : await this.#config(path).catch(ifNotFound)
+    const config = found ?? (await this.#config('/config'))
+    if (config === undefined) throw this.unexpectedResponse()
+    return config
+  }
+
+  async #config(path: string): Promise<CompatibilityConfig | undefined> {
+    const config = (await this.#http.call('GET', path)) as Record<string, unknown> | null
+    const level = config?.['compatibilityLevel'] ?? config?.['compatibility']
+    if (typeof level !== 'string') return undefined
+    return { level, hasGroups: typeof config?.['compatibilityGroup'] === 'string' }
   }
 
   async setCompatibility(subject: string, level: string): Promise<void> {
-    const response = await this.#call('PUT', configPathOf(subject), { compatibility: level })
+    const response = await this.#http.call('PUT', configPathOf(subject), { compatibility: level })
     if (response === null) throw this.unexpectedResponse()
   }
 
   /** Returns the IDs of the schemas that reference a version. */
   async referencedBy(subject: string, version: number): Promise<number[]> {
-    return (await this.#list(`${pathOf(subject)}/versions/${version}/referencedby`)).map(Number)
+    return (await this.#allPages(`${pathOf(subject)}/versions/${version}/referencedby`)).map(Number)
   }
 
   /**
    * Returns the subject versions that use the schema with this ID. `context` is a subject prefix
    * such as `:.eu:`.
    */
-  async versionsWithId(id: number, context = ''): Promise<Omit<SchemaReference, 'name'>[]> {
-    const path = `/schemas/ids/${id}/versions${subjectQuery(context)}`
-    const found = (await this.#list(path)) as (Partial<SchemaReference> | null)[]
+  versionsWithId(id: number, context = ''): Promise<Omit<SchemaReference, 'name'>[]> {
+    return this.#subjectVersions(`/schemas/ids/${id}/versions${subjectQuery(context)}`)
+  }
+
+  async #subjectVersions(path: string): Promise<Omit<SchemaReference, 'name'>[]> {
+    const found = (await this.#allPages(path)) as (Partial<SchemaReference> | null)[]
     return found.flatMap((reference) => {
       if (typeof reference?.subject !== 'string') return []
       return [{ subject: reference.subject, version: Number(reference.version) }]
@@ -382,14 +377,16 @@ export class RegistryClient {
   ): Promise<number> {
     const body = await this.bodyOf(subject, given)
     const path = pathOf(subject) + (isLookUp ? '' : '/versions')
-    const response = await this.#call('POST', path, body).catch(async (error: RegistryError) => {
-      // A registry has one code for all invalid schemas, so our own parser supplies the cause.
-      if (error.code === INVALID_SCHEMA)
-        await this.#parseSchema(body, subject, true).catch(
-          (cause: unknown) => (error.cause = cause),
-        )
-      throw error
-    })
+    const response = await this.#http
+      .call('POST', path, body)
+      .catch(async (error: RegistryError) => {
+        // A registry has one code for all invalid schemas, so our own parser supplies the cause.
+        if (error.code === INVALID_SCHEMA)
+          await this.#parseSchema(body, subject, true).catch(
+            (cause: unknown) => (error.cause = cause),
+          )
+        throw error
+      })
     const id = (response as SchemaResponse | null)?.id
     if (typeof id !== 'number') throw this.unexpectedResponse()
     return id
@@ -402,6 +399,8 @@ export class RegistryClient {
 
   /** Returns a schema in the form of the registry's requests. */
   async bodyOf(subject: string, given: SchemaToRegister) {
+    // A registry would take an empty text for the subject's latest schema.
+    if (given.text.trim() === '') throw new InvalidSchema('The schema is empty.')
     const { type, text, references = await this.importsOf(subject, given) } = given
     return { schema: text, ...(type !== 'AVRO' && { schemaType: type }), references }
   }
@@ -439,7 +438,10 @@ export class RegistryClient {
     }
     const context = contextPrefixOf(subject)
     const path = `/schemas/ids/${key}${subjectQuery(context || subject)}`
-    const found = await this.#fetchSchema('GET', path)
+    const found = await this.#fetchSchema('GET', path).catch((error: RegistryError) => {
+      // A 404 without an error code is from another server, such as a gateway without a backend.
+      throw error.status === 404 && error.code === undefined ? this.unexpectedResponse() : error
+    })
     return this.#parseSchema(
       found,
       context || (typeof found.subject === 'string' ? found.subject : ''),
@@ -533,7 +535,7 @@ export class RegistryClient {
   }
 
   async #fetchSchema(method: string, path: string): Promise<SchemaResponse> {
-    const response = (await this.#call(method, path)) as Partial<SchemaResponse> | null
+    const response = (await this.#http.call(method, path)) as Partial<SchemaResponse> | null
     const references: unknown = response?.references ?? []
     const isReference = (each: Partial<SchemaReference> | null) =>
       typeof each?.name === 'string' && typeof each.subject === 'string'
@@ -547,123 +549,41 @@ export class RegistryClient {
     return response as SchemaResponse
   }
 
+  /**
+   * Apicurio and Confluent's registry truncate a long list without saying so, while Karapace and
+   * Redpanda ignore `offset`. The list is therefore complete when a page adds nothing.
+   */
+  async #allPages(path: string): Promise<unknown[]> {
+    const items = new Map<string, unknown>()
+    const add = (page: unknown[]): boolean => {
+      const { size } = items
+      for (const item of page) items.set(JSON.stringify(item), item)
+      return items.size > size
+    }
+    add(await this.#list(path))
+    const next = `${path}${path.includes('?') ? '&' : '?'}limit=${MAX_LISTED}&offset=`
+    while (add(await this.#list(`${next}${items.size}`))) {
+      if (items.size > MAX_LISTED)
+        throw new RegistryError(`The schema registry lists more than ${MAX_LISTED} items.`, 502)
+    }
+    return [...items.values()]
+  }
+
   async #list(path: string): Promise<unknown[]> {
-    const list = await this.#call('GET', path)
+    const list = await this.#http.call('GET', path)
     if (!Array.isArray(list)) throw this.unexpectedResponse()
     return list as unknown[]
   }
 
-  async #call(method: string, path: string, body?: object): Promise<unknown> {
-    let failure: RegistryError | undefined
-    for (const url of this.#urls.slice()) {
-      try {
-        const response = await this.#callOne(url, method, path, body)
-        this.#urls.unshift(...this.#urls.splice(this.#urls.indexOf(url), 1))
-        return response
-      } catch (error) {
-        failure = error as RegistryError
-        if (failure.status !== 0 && failure.status < 500) break
-      }
-    }
-    throw failure!
-  }
-
-  async #callOne(
-    url: URL,
-    method: string,
-    path: string,
-    body: object | undefined,
-  ): Promise<unknown> {
-    const {
-      tls = { checksHost: true, trusted: undefined },
-      timeoutMs = method === 'POST' ? REGISTER_TIMEOUT_MS : TIMEOUT_MS,
-      login,
-      send = (call: RestCall) => callRest(this.#options, call),
-    } = this.#options
-    const isSecure = url.protocol === 'https:'
-    const user = login ? `${login.username}:${login.password}` : credentialsOf(url)
-    const idle = getOrCreate(this.#idle, url, () => new IdleConnections(this.#options.clock))
-    const response = await send({
-      to: {
-        host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
-        port: Number(url.port || (isSecure ? 443 : 80)),
-      },
-      tls: isSecure ? tls : undefined,
-      method,
-      target: url.pathname.replace(/\/$/, '') + path,
-      headers: {
-        host: url.host,
-        accept: `${MEDIA_TYPE}, application/json`,
-        ...(body && { 'content-type': MEDIA_TYPE }),
-        ...(user !== undefined && {
-          authorization: `Basic ${Buffer.from(user).toString('base64')}`,
-        }),
-      },
-      body: body && JSON.stringify(body),
-      timeoutMs,
-      // Repeating a deletion could delete a second "latest" version.
-      idle: method === 'DELETE' ? undefined : idle,
-    }).catch((error: Error) => {
-      const why = describeConnectionError(error)
-      throw new RegistryError(`Cannot reach the schema registry at ${url.origin}: ${why}`, 0)
-    })
-    const json = parsedOrNull(response.body) as { message?: unknown; error_code?: unknown } | null
-    if (response.status >= 200 && response.status < 300) return json
-    const message =
-      typeof json?.message === 'string' ? startOf(json.message, 2000) : truncateText(response.body)
-    const hint =
-      response.status === 401 && user === undefined
-        ? ' Add credentials to the URL as USER:PASSWORD@HOST.'
-        : ''
-    throw new RegistryError(
-      `The schema registry at ${url.origin} returned HTTP ${response.status}: ` +
-        `${message.replaceAll(/\p{Cc}+/gu, ' ')}${hint}`,
-      response.status,
-      typeof json?.error_code === 'number' ? json.error_code : undefined,
-    )
-  }
-
   unexpectedResponse(): RegistryError {
-    return new RegistryError(
-      `Unexpected response from ${this.#urls[0]!.origin}. Check that the URL points to a ` +
-        'schema registry.',
-      502,
-    )
+    return this.#http.unexpectedResponse()
   }
 }
 
-/** Describes why a request got no response, with a next step for the common TLS errors. */
-function describeConnectionError({ message }: Error): string {
-  if (message.includes('wrong version number')) {
-    return 'it does not use TLS. Try http:// instead of https:// in its URL.'
-  }
-  if (/self.signed certificate|unable to (verify|get).* certificate/.test(message)) {
-    const how = 'for example by setting NODE_EXTRA_CA_CERTS to its path'
-    return `${message}. Trust the CA certificate that signed the registry's certificate, ${how}.`
-  }
-  if (message.includes("does not match certificate's altnames")) {
-    return `${message}. In the URL, use a host name that the certificate lists.`
-  }
-  return message
-}
-
-function parseUrl(text: string): URL {
-  const withScheme = text.includes('://') ? text.trim() : `http://${text.trim()}`
-  if (/^https?:/i.test(withScheme) && URL.canParse(withScheme)) return new URL(withScheme)
-  // The error omits the text because it may contain a password.
-  throw new RegistryError(
-    'Invalid schema registry URL: expected a URL such as http://localhost:8081.',
-    400,
-  )
-}
-
-function credentialsOf({ username, password }: URL): string | undefined {
-  if (username === '') return undefined
-  const plain = (part: string) =>
-    part.replaceAll(/(%[\da-f]{2})+/gi, (escapes) =>
-      Buffer.from(escapes.replaceAll('%', ''), 'hex').toString(),
-    )
-  return `${plain(username)}:${plain(password)}`
+/** Returns undefined for a 404, and rethrows any other error. */
+export function ifNotFound(error: unknown): undefined {
+  if (error instanceof RegistryError && error.status === 404) return undefined
+  throw error
 }
 
 function cacheKeyOf(key: SchemaKey, subject: string): SchemaKey {
@@ -684,12 +604,4 @@ function configPathOf(subject: string): string {
   return subject === ''
     ? '/config'
     : `/config/${encodeURIComponent(Buffer.from(subject).toString())}`
-}
-
-function parsedOrNull(body: string): unknown {
-  try {
-    return JSON.parse(body) as unknown
-  } catch {
-    return null
-  }
 }

@@ -5,7 +5,11 @@ export const SUBJECT_NOT_FOUND = 40_401
 export const INVALID_SCHEMA = 42_201
 
 /** InvalidRecord, InvalidSchema or RegistryError. Only the last has a status and a code. */
-export type SchemaError = Error & { readonly status?: number; readonly code?: number }
+export type SchemaError = Error & {
+  readonly status?: number
+  readonly code?: number
+  readonly isOutcomeUnknown?: boolean
+}
 
 export function isSchemaError(error: unknown): error is SchemaError {
   const name = (error as Partial<Error> | null)?.name ?? ''

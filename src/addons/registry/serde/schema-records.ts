@@ -14,7 +14,7 @@ import { LOSSLESS, PLAIN, type Representation } from '../formats/representation.
 import { type CheckingDecoder, checkingDecoder } from './checking-decoder.ts'
 import { chooseMessage, type CodecOptions, messageEncoder, messagesOf } from './record-codec.ts'
 import { payloadDecoder, payloadEncoder } from './record-codec.ts'
-import { type RegisteredSchema, type RegistryClient, RegistryError } from './registry-client.ts'
+import { type RegisteredSchema, type RegistryClient, ifNotFound } from './registry-client.ts'
 import type { SchemaSelector } from './schema-choice.ts'
 import { idPrefix, prefixLength, schemaKeyOf } from './wire.ts'
 
@@ -116,7 +116,7 @@ export class SchemaRecords {
     isEncoded,
   }: SchemaSelector): Promise<SelectedWriter> {
     const own =
-      decodedWith && (await this.registry.currentSchema(decodedWith.id, subject).catch(ifUnknown))
+      decodedWith && (await this.registry.currentSchema(decodedWith.id, subject).catch(ifNotFound))
     const fits = own && own.schema.type === decodedWith.type && hasName(own, decodedWith.name)
     const registered = fits ? own : await this.registry.version(subject, version)
     const hasOtherVersions =
@@ -160,11 +160,6 @@ export class SchemaRecords {
 function hasName({ schema }: RegisteredSchema, name: unknown): boolean {
   if (schema.type !== 'PROTOBUF') return schema.name === name
   return messagesOf(schema.model).some(({ type }) => type.fullName === name)
-}
-
-function ifUnknown(error: unknown): undefined {
-  if (error instanceof RegistryError && error.status === 404) return undefined
-  throw error
 }
 
 /** Decodes a record that has a schema ID, in its first bytes or in `header`. */

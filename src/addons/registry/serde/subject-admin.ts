@@ -9,8 +9,8 @@ export interface AddedVersion {
   readonly id: number
   /** Null if the registry does not tell. */
   readonly version: number | null
-  /** False if the subject already had the schema. */
-  readonly isNew: boolean
+  /** False if the subject already had the schema, and null if the registry does not tell. */
+  readonly isNew: boolean | null
 }
 
 export async function addVersion(
@@ -18,11 +18,18 @@ export async function addVersion(
   subject: string,
   schema: SchemaToRegister,
 ): Promise<AddedVersion> {
-  const before = await registry.versions(subject).catch(nullIfRejected)
+  const before = await registry
+    .versions(subject)
+    .catch((error: RegistryError): number[] | null =>
+      error.status === 404 ? [] : nullIfRejected(error),
+    )
   const id = await registry.submit(subject, schema)
+  // The schema is registered now, so no failure to find its version may fail the call.
+  const version = (await registry.versionIn(subject, id).catch(() => undefined)) ?? null
+  if (before?.length === 0) return { id, version, isNew: true }
+  if (before === null || version === null) return { id, version, isNew: null }
   // A registry responds in the same way if the subject already has the schema.
-  const version = (await registry.versionIn(subject, id).catch(nullIfRejected)) ?? null
-  return { id, version, isNew: version === null || !before?.includes(version) }
+  return { id, version, isNew: !before.includes(version) }
 }
 
 export interface Verdict {
@@ -43,30 +50,40 @@ export async function checkSchema(
   schema: SchemaToRegister,
   version: number | 'latest' | undefined,
 ): Promise<Verdict> {
-  const { level } = await registry.effectiveCompatibility(subject)
+  const { level, hasGroups } = await registry.effectiveConfig(subject)
   const versions = await registry.versions(subject).catch((error: RegistryError) => {
     if (error.status !== 404 || typeof version === 'number') throw error
     return []
   })
   const verdict = { level, isNewSubject: versions.length === 0 }
-  const check = (end: string) => reasonsAt(registry, subject, schema, end)
-  try {
-    if (version !== undefined && !verdict.isNewSubject)
-      return { ...verdict, reasons: await check(`/${version}`) }
-    let reasons = await check('').catch((error: RegistryError) => {
+  const check = async (end: string): Promise<string[]> => {
+    const reasons = await reasonsAt(registry, subject, schema, `${end}?verbose=true`)
+    if (level !== 'NONE' || reasons.length === 0) return reasons
+    // Without a rule, Apicurio checks for BACKWARD but registers every valid schema. Without
+    // `verbose`, registries report an invalid schema as an error.
+    await reasonsAt(registry, subject, schema, end)
+    return []
+  }
+  const checkAll = () =>
+    check('').catch((error: RegistryError) => {
       // Karapace and old releases of Confluent's registry check only against a named version.
       if (error.status !== 404 && error.status !== 405) throw error
       return undefined
     })
+  try {
     if (verdict.isNewSubject) {
+      const reasons = await checkAll()
       // Not every registry parses a schema for a subject that it does not have.
       if (!reasons?.length) await registry.validate(subject, schema, reasons === undefined)
       return { ...verdict, reasons: reasons ?? [] }
     }
+    if (version !== undefined) return { ...verdict, reasons: await check(`/${version}`) }
+    const isTransitive = level.endsWith('_TRANSITIVE')
+    // Without a version, Apicurio checks against every version, whatever the level.
+    let reasons = isTransitive || hasGroups ? await checkAll() : undefined
     if (reasons === undefined) {
       const found: string[][] = []
-      for (const each of level.endsWith('_TRANSITIVE') ? versions : ['latest'])
-        found.push(await check(`/${each}`))
+      for (const each of isTransitive ? versions : ['latest']) found.push(await check(`/${each}`))
       reasons = [...new Set(found.flat())]
     }
     if (reasons.length === 0) return { ...verdict, reasons }
@@ -86,7 +103,7 @@ async function reasonsAt(
   schema: SchemaToRegister,
   end: string,
 ): Promise<string[]> {
-  const path = `/compatibility${pathOf(subject)}/versions${end}?verbose=true`
+  const path = `/compatibility${pathOf(subject)}/versions${end}`
   const response = await registry.request('POST', path, await registry.bodyOf(subject, schema))
   const { is_compatible: isCompatible, messages } = (response ?? {}) as Record<string, unknown>
   if (typeof isCompatible !== 'boolean') throw registry.unexpectedResponse()
@@ -114,7 +131,7 @@ export async function deleteVersions(
  * authorized or the endpoint is not implemented. Rethrows other errors.
  */
 export function nullIfRejected(error: unknown): null {
-  if (!(error instanceof RegistryError)) throw error
+  if (!(error instanceof RegistryError) || error.isTemporary) throw error
   if ((error.status >= 400 && error.status < 500) || error.status === 501) return null
   throw error
 }

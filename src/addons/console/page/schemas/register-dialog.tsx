@@ -80,7 +80,7 @@ function SchemaForm({
     // The form for a new subject shows only whether the subject exists.
     const seen = isListed ? undefined : subjectVersion(of?.latest)
     const { version, isNew } = await callApi('registerSchema', { ...schema, subject, seen })
-    if (!isNew) {
+    if (isNew === false) {
       const where = version === null ? subject : `version ${version} of ${subject}`
       throw new Error(`Nothing was registered, because ${where} already has this schema.`)
     }
