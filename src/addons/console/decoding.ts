@@ -113,7 +113,11 @@ export class RecordDecoder {
     }
     if (!isDecoded) return undefined
     const copy = Buffer.from(records)
-    return Promise.resolve(decoder?.fetchMissing()).then(() => copy)
+    return Promise.resolve(decoder?.fetchMissing()).then(() => {
+      // Otherwise a search would miss these records, and an export would leave them encoded.
+      if (decoder?.outage?.isTemporary) throw decoder.outage
+      return copy
+    })
   }
 
   /** The first use selects the cached schemas, which another request may replace afterwards. */

@@ -12,7 +12,7 @@ import { writeRecordJson } from '../../client/records/record-json.ts'
 import { TimeMerge } from '../../client/readers/time-merge.ts'
 import { fieldsOfDump } from '../record-files/dump-fields.ts'
 import { DumpSources } from '../record-files/dump-sources.ts'
-import { TopicFingerprints } from '../registry/serde/index.ts'
+import { RegistryError, TopicFingerprints } from '../registry/serde/index.ts'
 import { type Part, subjectOf } from '../registry/serde/schema-choice.ts'
 import { type RecordToDecode, schemaKeyIn } from '../registry/serde/topic-decoder.ts'
 import type { ClusterSession } from './cluster-session.ts'
@@ -135,7 +135,7 @@ async function csvFormatter(
   decoding: RecordDecoder | undefined,
 ): Promise<Formatter> {
   const subjects = await schemas.records?.registry.subjects().catch((error: unknown) => {
-    if (!isSchemaError(error)) throw error
+    if (!isSchemaError(error) || (error instanceof RegistryError && error.isTemporary)) throw error
     return undefined
   })
   const cellOf = (record: Exported, part: Part, decoded: Decoded | undefined): Content => {

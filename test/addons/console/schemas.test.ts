@@ -12,6 +12,7 @@ import { RecordDecoder } from '../../../src/addons/console/decoding.ts'
 import { errorMessageOf } from '../../../src/addons/console/errors.ts'
 import { examine } from '../../../src/addons/registry/bundled-formats.ts'
 import { memoryStore, openRegistryPort, Registry } from '../../../src/addons/registry/index.ts'
+import { RestError } from '../../../src/net/rest/exchange.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { requesterOf } from '../registry/harness.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
@@ -43,7 +44,12 @@ async function start(url = 'http://anna:secret@localhost:8081') {
   const address = { host: '127.0.0.1', port: 8081 }
   const port = await openRegistryPort({ clock, network, log: silentLogger, address })
   const requested: string[] = []
-  port.serve((request) => (requested.push(request.target), registry.serve(request)))
+  const limit = { rejections: 0 }
+  port.serve((request) => {
+    requested.push(request.target)
+    if (limit.rejections-- > 0) throw new RestError(429, 'Too many requests')
+    return registry.serve(request)
+  })
   const { register } = requesterOf({ clock, network }, 8081)
   await register('t-value', { schema: ORDER })
   requested.length = 0
@@ -67,12 +73,21 @@ async function start(url = 'http://anna:secret@localhost:8081') {
     const { value } = await whole(offset)
     return 'text' in value! ? Buffer.from(value.text) : Buffer.from(value!.base64, 'base64')
   }
-  return { bench, requested, register, put, rows, found, whole, bytesAt }
+  return { bench, limit, requested, register, put, rows, found, whole, bytesAt }
 }
 
 function draft(value: string) {
   return { key: null, value: { text: value }, headers: [], partition: null, timestamp: null }
 }
+
+test('a search waits for a busy registry, and fails instead of missing records', async () => {
+  const { limit, put, found } = await start()
+  await put(LARGE, SMALL)
+  limit.rejections = Infinity
+  await expect(found({ text: '"who":"Li"' })).rejects.toThrow('HTTP 429')
+  limit.rejections = 2
+  expect(await found({ text: '"who":"Li"' })).toEqual([1])
+})
 
 test('decodes registry records without losing digits, and returns raw bytes to API clients', async () => {
   const { bench, requested, put, rows } = await start()

@@ -8,6 +8,7 @@ export const INVALID_SCHEMA = 42_201
 export type SchemaError = Error & {
   readonly status?: number
   readonly code?: number
+  readonly isTemporary?: boolean
   readonly isOutcomeUnknown?: boolean
 }
 

@@ -59,6 +59,11 @@ export class TopicDecoder {
     return this.#lookups.key.missing.size > 0 || this.#lookups.value.missing.size > 0
   }
 
+  /** The error after which no more schemas are fetched, if any. */
+  get outage(): SchemaError | undefined {
+    return this.#outage
+  }
+
   /** Returns undefined if the key or value is null or has no schema ID. */
   async decode(part: Part, record: RecordToDecode): Promise<DecodedRecord | Undecoded | undefined> {
     const decoded = this.decodeKnown(part, record)
