@@ -39,6 +39,8 @@ export const CONFIG_OPERATION = { set: 0, delete: 1, append: 2, subtract: 3 } as
 /** The timestamps with which ListOffsets asks for the end and the start of a log. */
 export const LATEST = -1
 export const EARLIEST = -2
+/** The replica ID of debugging tools. Any replica serves it, and beyond the high watermark. */
+export const DEBUGGING_REPLICA = -2
 
 /** FindCoordinator's key types. The key of share state is `group:topicId:partition`. */
 export const COORDINATOR_TYPE = { group: 0, transaction: 1, share: 2 } as const

@@ -184,6 +184,14 @@ export const COMMANDS: readonly Command[] = [
     declaration: async () => (await import('./transactions/command.ts')).transactionsDeclaration,
   },
   {
+    name: 'dead-letters',
+    group: 'data',
+    summary: 'List dead letters, and send them back to their sources',
+    run: async (context, words) =>
+      (await import('./dead-letters/command.ts')).deadLetters(context, words),
+    declaration: async () => (await import('./dead-letters/command.ts')).deadLettersDeclaration,
+  },
+  {
     name: 'flow',
     group: 'data',
     summary: 'Show which clients write to and read from each topic',

@@ -34,7 +34,7 @@ import { deleteIdleGroup, planReset, previewReset, reset } from './reset.ts'
 import { searchAll } from './search-all.ts'
 import { search } from './search.ts'
 import { segmentsOf } from './segments.ts'
-import { sendBack } from './send-back.ts'
+import { previewSendBack, sendBack } from './send-back.ts'
 import { previewSetting } from './setting-losses.ts'
 import { changeSetting, keysOfTopics, settingsOf } from './settings.ts'
 import { describeSubject, describeVersion, findReferrers, summarizeSubjects } from './subjects.ts'
@@ -92,6 +92,7 @@ export const calls: CallTable = {
   parseImport,
   timestampRetention,
   sample: generateSample,
+  previewSendBack,
   sendBack,
   missingCoordinators,
   groups: groupEntries,

@@ -1,6 +1,7 @@
 // The request and response types of the console's HTTP API, shared by the server and the page. To
 // add a call, add an entry to Calls and a handler in calls.ts, then use `callApi` (or `listen`) in
 // the page.
+import type { SendBackCounts } from '../dead-letters/results.ts'
 import type { Partitioner } from '../../client/partitioner-names.ts'
 import type { Finding } from '../../telemetry/finding.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
@@ -80,7 +81,8 @@ export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   readonly live: { request: LiveRequest; line: LiveLine }
   readonly search: { request: SearchRequest; line: SearchLine }
   readonly searchAll: { request: SearchAllRequest; line: SearchAllLine }
-  readonly sendBack: { request: SendBackRequest; response: WriteResult }
+  readonly previewSendBack: { request: SendBackRequest; response: SendBackCounts }
+  readonly sendBack: { request: SendBackRequest; response: SendBackCounts }
   readonly produce: { request: ProduceRequest; response: readonly ProducedTo[] }
   readonly write: { request: ProduceRequest; response: WriteResult }
   /** Generates JSON for the encoders' schemas. The key is null if its encoder has no schema. */

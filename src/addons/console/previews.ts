@@ -3,6 +3,7 @@
 import { isUtf8 } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import { bufferOf } from '../../../base/buffer-view.ts'
+import type { DecodedRecord } from '../../../protocol/records/index.ts'
 import type { PlacedRecord } from '../../client/index.ts'
 import { looksBinary } from './binary-content.ts'
 import type { Content, Decoded, RecordRow, ContentPreview } from './contract.ts'
@@ -41,7 +42,7 @@ export function rowOf(record: PlacedRecord, decoding?: RecordDecoder): RecordRow
 }
 
 /** Identifies a record. Offsets and topic IDs cannot, because a reset empties a log in place. */
-export function fingerprintOf({ timestamp, key, value, headers }: PlacedRecord): string {
+export function fingerprintOf({ timestamp, key, value, headers }: DecodedRecord): string {
   const hash = createHash('sha256').update(`${timestamp}`)
   for (const part of [key, value, ...headers.flatMap((one) => [one.key, one.value])])
     hash.update(` ${part?.length} `).update(part ?? '')

@@ -1,5 +1,6 @@
 // The types of the console's HTTP API for reading, searching and writing records.
 import type { Partitioner } from '../../client/partitioner-names.ts'
+import type { Resend } from '../dead-letters/results.ts'
 import type { Content, RecordDraft } from '../record-files/content.ts'
 import type { Decoded, Decoders, Encoders, WithDecoders } from './schema-contract.ts'
 
@@ -172,12 +173,18 @@ export interface ProduceRequest {
   readonly encoders?: Encoders
 }
 
+export interface DeadLetterRef extends Omit<RecordLocation, 'topic'> {
+  /** The topic that the user has confirmed. The record's headers must name it. */
+  readonly to: string
+}
+
 export interface SendBackRequest {
   /** The dead letter topic. */
   readonly topic: string
-  /** The topic that the user has confirmed. The headers of every record must name it. */
-  readonly to: string
-  readonly records: readonly Omit<RecordLocation, 'topic'>[]
+  readonly records: readonly DeadLetterRef[]
+  readonly resend?: Resend | undefined
+  /** Replaces the key, value and headers of the only record. */
+  readonly edit?: { readonly record: RecordDraft; readonly encoders?: Encoders }
 }
 
 export interface ProducedTo {

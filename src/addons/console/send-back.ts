@@ -1,37 +1,110 @@
-// Copies dead letters to the topic that they came from, without the headers of their failure.
-// A copy keeps the key, value, timestamp and the application's own headers.
-import type { OutgoingRecord, PlacedRecord } from '../../client/index.ts'
+// Sends back the dead letters that the user has chosen, or one that the user has edited.
+import { maxOf, minOf } from '../../../base/arrays.ts'
+import type { ConsumedRecord } from '../../client/index.ts'
+import { originOf } from '../dead-letters/headers.ts'
+import { RESEND_CHOICES, type SendBackCounts } from '../dead-letters/results.ts'
+import { sendBack as send, SendBackError } from '../dead-letters/send-back.ts'
 import type { ClusterSession } from './cluster-session.ts'
-import { deadLetterOf, MAX_SENT_BACK, originalHeaders } from './dead-letter.ts'
+import { encodeRecords } from './encoding.ts'
 import { ConsoleError } from './errors.ts'
+import { fingerprintOf } from './previews.ts'
 import { toOutgoingRecord } from './produce.ts'
-import type { SendBackRequest, WriteResult } from './record-contract.ts'
-import { readRecord, toFullRecord } from './records.ts'
-import { writeInOrder } from './write-in-order.ts'
+import type { DeadLetterRef, SendBackRequest } from './record-contract.ts'
 
-/** Writes nothing unless all records are committed dead letters from the topic `to`. */
-export async function sendBack(
+/** More than a list can show. */
+const MAX_SENT_BACK = 100_000
+
+/** Says which of the dead letters have been sent back. It fails if they cannot be sent. */
+export function previewSendBack(
   session: ClusterSession,
-  { topic, to, records }: SendBackRequest,
-): Promise<WriteResult> {
-  if (records.length > MAX_SENT_BACK) {
-    throw new ConsoleError(`One call can send back at most ${MAX_SENT_BACK} records.`)
-  }
-  const client = await session.client()
-  const original = (record: PlacedRecord) => originalOf(record, topic, to)
-  const originals: OutgoingRecord[] = []
-  for (const place of records)
-    originals.push(await readRecord(session, { ...place, topic }, original))
-  return writeInOrder(client, to, originals)
+  { topic, records }: SendBackRequest,
+  signal: AbortSignal,
+): Promise<SendBackCounts> {
+  return run(session, { topic, records, resend: 'none' }, signal, true)
 }
 
-function originalOf(placed: PlacedRecord, topic: string, to: string): OutgoingRecord {
-  const record = toFullRecord(placed)
-  const name = `The record at offset ${record.offset} of ${topic}-${record.partition}`
-  if (placed.transaction === 'aborted' || placed.transaction === 'undecided')
-    throw new ConsoleError(`${name} is not committed.`)
-  const origin = deadLetterOf(record.headers)?.origin
-  if (origin?.topic !== to) throw new ConsoleError(`${name} is not a dead letter from ${to}.`)
-  const headers = originalHeaders(record.headers)
-  return toOutgoingRecord({ ...record, headers, partition: origin.partition })
+/** Writes nothing unless all records are committed dead letters from the topics in `to`. */
+export function sendBack(
+  session: ClusterSession,
+  request: SendBackRequest,
+  signal: AbortSignal,
+): Promise<SendBackCounts> {
+  return run(session, request, signal, false)
+}
+
+async function run(
+  session: ClusterSession,
+  request: SendBackRequest,
+  signal: AbortSignal,
+  isDryRun: boolean,
+): Promise<SendBackCounts> {
+  const { topic, records, resend } = request
+  if (records.length > MAX_SENT_BACK)
+    throw new ConsoleError(`One call can send back at most ${MAX_SENT_BACK} records.`)
+  if (resend !== undefined && !RESEND_CHOICES.includes(resend))
+    throw new ConsoleError(`"resend" must be one of ${RESEND_CHOICES.join(', ')}.`, 400)
+  const edit = await editOf(session, request)
+  const unread = new Map(records.map((one) => [`${one.partition}:${one.offset}`, one]))
+  const isChosen = (record: ConsumedRecord): boolean => {
+    const place = `${record.partition}:${record.offset}`
+    const chosen = unread.get(place)
+    if (chosen !== undefined) requireSeen(topic, record, chosen)
+    return unread.delete(place)
+  }
+  const client = (await session.client()).fork()
+  try {
+    return await send(client, {
+      topic,
+      codecs: session.codecs,
+      random: session.options.random,
+      range: rangeOf(records),
+      select: (read) => Promise.resolve(read.filter(isChosen)),
+      onPlanned() {
+        const [missing] = unread.values()
+        if (missing === undefined) return
+        throw new ConsoleError(`${nameOf(topic, missing)} was deleted, or is not committed.`)
+      },
+      resend,
+      edit,
+      signal,
+      isDryRun,
+    })
+  } catch (error) {
+    throw error instanceof SendBackError ? new ConsoleError(error.message, 409, error) : error
+  } finally {
+    await client.close()
+  }
+}
+
+async function editOf(session: ClusterSession, { records, edit }: SendBackRequest) {
+  if (edit === undefined) return undefined
+  if (records.length !== 1) throw new ConsoleError('An edit needs exactly one dead letter.', 400)
+  const drafts = [toOutgoingRecord(edit.record)]
+  const [encoded] = await encodeRecords(session, records[0]!.to, drafts, edit.encoders ?? {})
+  return encoded
+}
+
+function rangeOf(records: readonly DeadLetterRef[]) {
+  const from = new Map<number, number>()
+  const until = new Map<number, number>()
+  for (const [partition, own] of Map.groupBy(records, (one) => one.partition)) {
+    const offsets = own.map(({ offset }) => offset)
+    from.set(partition, minOf(offsets))
+    until.set(partition, maxOf(offsets) + 1)
+  }
+  return { from, until }
+}
+
+function requireSeen(topic: string, record: ConsumedRecord, chosen: DeadLetterRef): void {
+  const { partition, offset, fingerprint, to } = chosen
+  if (fingerprint !== undefined && fingerprint !== fingerprintOf(record)) {
+    const why = 'The topic may have been recreated or reset.'
+    throw new ConsoleError(`${topic}-${partition} now has another record at ${offset}. ${why}`)
+  }
+  if (originOf(record.headers)?.topic !== to)
+    throw new ConsoleError(`${nameOf(topic, chosen)} is not a dead letter from ${to}.`)
+}
+
+function nameOf(topic: string, { partition, offset }: DeadLetterRef): string {
+  return `The record at offset ${offset} of ${topic}-${partition}`
 }

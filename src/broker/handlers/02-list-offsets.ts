@@ -3,7 +3,7 @@
 // other requests. The error codes and their order match Apache Kafka. Samsa has no tiered storage,
 // so the two tiered storage lookups respond as if the remote tier were empty.
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
-import { EARLIEST, LATEST } from '../../../protocol/codes.ts'
+import { DEBUGGING_REPLICA, EARLIEST, LATEST } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -39,8 +39,6 @@ const MIN_VERSIONS: Record<number, number> = {
 }
 
 export const CONSUMER = -1
-/** The replica id that debugging tools send. Followers serve such requests, not only the leader. */
-const DEBUGGING_REPLICA = -2
 
 export const listOffsets = handle(ListOffsets, '1-11', (context: Context, request: Request) => {
   const topics = splitTopics(context, 'DESCRIBE', request.topics, ({ name }) => name)

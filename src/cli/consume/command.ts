@@ -10,14 +10,13 @@ import { type Arguments, type CommandDeclaration, parseArguments } from '../shar
 import type { CommandContext } from '../shared/context.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
-import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { integerOption } from '../shared/option-values.ts'
-import { type ReaderOptions, recordReader } from '../shared/record-reader.ts'
+import { readerOptions, recordReader } from '../shared/record-reader.ts'
 import { READING_OPTIONS } from '../shared/record-schemas.ts'
 import { stopSignalWithHint } from '../shared/signal-exit.ts'
 import { CONSUME_ALIASES } from './aliases.ts'
-import { FILTER_OPTIONS, parseFilter } from './filter.ts'
-import { noteOpenTransactions } from './open-transactions.ts'
+import { FILTER_OPTIONS, parseFilter } from '../shared/record-filter.ts'
+import { noteOpenTransactions } from '../shared/open-transactions.ts'
 import { followTopics, readInGroup } from './poll.ts'
 import { Printer } from './printer.ts'
 import { type KnownRange, knownRanges } from './ranges.ts'
@@ -175,7 +174,10 @@ export async function consume(context: CommandContext, words: readonly string[])
     try {
       const topics = await selectTopics(reading)
       // The lookup runs beside the read, so that it does not delay the start at the end offsets.
-      const noting = committed && !signal.aborted && noteOpenTransactions(reading, topics)
+      const noting =
+        committed &&
+        !signal.aborted &&
+        noteOpenTransactions(reading, topics, 'To print them, pass --no-committed.')
       await readTopics(reading, topics, group)
       if (!follow && !signal.aborted) await noting
     } finally {
@@ -192,13 +194,6 @@ function formatOf({ json, format, 'key-separator': separator }: Options): Templa
   const template = parseTemplate(format)
   if (!json && separator === undefined) return template
   throw usageFailure(`Cannot use --format with --${json ? 'json' : 'key-separator'}.`)
-}
-
-/** Without --schema-registry, the broker's own registry decodes the records. */
-async function readerOptions(context: CommandContext, options: Options): Promise<ReaderOptions> {
-  if (options['schema-registry'] !== undefined) return { ...options, keepsBytes: options.raw }
-  const url = await ownRegistryUrl(context, options)
-  return { ...options, 'schema-registry': url, isImplied: true, keepsBytes: options.raw }
 }
 
 /**

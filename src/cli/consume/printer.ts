@@ -7,7 +7,7 @@ import { writeRecordJson } from '../../client/records/record-json.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { RecordReader, ShownRecord } from '../shared/record-reader.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
-import type { Filter } from './filter.ts'
+import type { Filter } from '../shared/record-filter.ts'
 import type { Sources } from './sources.ts'
 import { type Template, writeRecord } from './template.ts'
 

@@ -2,7 +2,7 @@
 // immediately, so typed lines arrive at once. The next chunk is read only after the brokers have
 // acknowledged it, so a large file needs little memory.
 import { hasOnlyValues, type RecordForm } from '../../addons/record-files/form.ts'
-import { type Partitioner, PARTITIONERS } from '../../client/partitioner.ts'
+import { PARTITIONERS } from '../../client/partitioner.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { echoInto } from '../../platform/shell.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
@@ -14,7 +14,7 @@ import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connectio
 import type { CommandContext } from '../shared/context.ts'
 import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { shellWord } from '../shared/hints.ts'
-import { pairOption } from '../shared/option-values.ts'
+import { choiceOption, pairOption } from '../shared/option-values.ts'
 import { hasSchemaFile, isForRegistry, WRITING_OPTIONS } from '../shared/record-schemas.ts'
 import { sendInput } from '../shared/send-input.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
@@ -206,7 +206,7 @@ function senderOptions({ random }: CommandContext, options: Options, unit: 'line
     acks,
     batchBytes: acks === 0 ? UNACKNOWLEDGED_BATCH_BYTES : undefined,
     compression: compressionOf(options.compression),
-    partitioner: partitionerOf(options.partitioner),
+    partitioner: choiceOption('--partitioner', options.partitioner, PARTITIONERS) ?? 'murmur2',
     codecs: new Codecs(),
     hasOwnPartitions: options.partition === undefined,
     roundRobinStart:
@@ -254,14 +254,6 @@ function partitionOf(text: string): number | null {
   if (/^\d{1,9}$/.test(text)) return Number(text)
   throw usageFailure(
     `Invalid value '${text}' for --partition: expected a non-negative integer or auto.`,
-  )
-}
-
-function partitionerOf(text = 'murmur2'): Partitioner {
-  const found = PARTITIONERS.find((name) => name === text)
-  if (found !== undefined) return found
-  throw usageFailure(
-    `Invalid value '${text}' for --partitioner: expected one of ${PARTITIONERS.join(', ')}.`,
   )
 }
 

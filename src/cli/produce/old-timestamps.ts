@@ -1,9 +1,8 @@
-// Fails `samsa produce` if the topic's retention would delete its records at once. That happens on
-// a broker that goes by timestamps, if the newest record of a partition is older than retention.ms.
+// Fails `samsa produce` if the topic's retention would delete its records at once.
 import { StartFailure } from '../../../base/start-failure.ts'
-import { type Client, listOffsets, type ProducerRecord } from '../../client/index.ts'
+import type { Client, ProducerRecord } from '../../client/index.ts'
 import { partitionFor, type Partitioning } from '../../client/partitioner.ts'
-import { printedCommand } from '../../client/printed-command.ts'
+import { expiryProblem } from '../../client/readers/expiry.ts'
 import { timestampRetentionMs } from '../../client/admin/retention.ts'
 import type { Generation } from './generate-options.ts'
 import type { InputRecord } from './sender.ts'
@@ -105,21 +104,8 @@ class TimestampCheck {
 
   /** `outcome` says what has become of the records. Rejects with StartFailure. */
   async rejectIfExpired(outcome: string): Promise<void> {
-    const client = this.#client
-    const topic = this.#topic
     const retentionMs = this.#retentionMs ?? Infinity
-    const cutoff = client.clock.now() - retentionMs
-    const old = [...this.#newest].flatMap(([index, time]) => (time < cutoff ? index : []))
-    if (old.length === 0) return
-    // A newer record that the partition already has keeps the segment.
-    const newer = await listOffsets(client, topic, old, cutoff)
-    const index = old.find((one) => (newer.get(one) ?? -1) < 0)
-    if (index === undefined) return
-    const alter = ['topics', 'alter', topic, '--config', 'retention.ms=-1']
-    throw new StartFailure(
-      `${outcome}: the newest record for ${topic}-${index} is older than the topic's retention.ms ` +
-        `(${retentionMs}), so retention deletes that partition's records at its next check. To ` +
-        `keep old records, run: ${printedCommand(client.target, ...alter)}`,
-    )
+    const problem = await expiryProblem(this.#client, this.#topic, this.#newest, retentionMs)
+    if (problem !== undefined) throw new StartFailure(`${outcome}: the ${problem}`)
   }
 }

@@ -12,6 +12,19 @@ export function integerOption(option: string, text: string | undefined): number 
   throw usageFailure(`Invalid value '${text}' for ${option}: expected a non-negative integer.`)
 }
 
+/** Returns the option's value, if it is given. Throws StartFailure if it is none of `choices`. */
+export function choiceOption<Choice extends string>(
+  option: string,
+  text: string | undefined,
+  choices: readonly Choice[],
+): Choice | undefined {
+  const found = choices.find((choice) => choice === text)
+  if (text === undefined || found !== undefined) return found
+  throw usageFailure(
+    `Invalid value '${text}' for ${option}: expected one of ${choices.join(', ')}.`,
+  )
+}
+
 /** Splits the text at its first `=`. `form` is shown in the error message. Throws StartFailure. */
 export function pairOption(
   option: string,

@@ -12,6 +12,7 @@ import type { Client, ConsumedRecord } from '../../client/index.ts'
 import type { DecodedField, DecodedFields } from '../../client/records/record-json.ts'
 import { RecordView } from '../../client/records/record-view.ts'
 import type { CommandContext } from './context.ts'
+import { ownRegistryUrl } from './default-cluster.ts'
 import { fileCodec, hasSchemaFile, openSchemas, type SchemaOptions } from './record-schemas.ts'
 
 export interface ShownRecord extends ConsumedRecord {
@@ -45,6 +46,16 @@ export interface ReaderOptions extends SchemaOptions {
 }
 
 const MAX_REPORTED_RECORDS = 10
+
+/** Without --schema-registry, the broker's own registry decodes the records. */
+export async function readerOptions(
+  context: CommandContext,
+  options: ReaderOptions & Parameters<typeof ownRegistryUrl>[1] & { readonly raw: boolean },
+): Promise<ReaderOptions> {
+  if (options['schema-registry'] !== undefined) return { ...options, keepsBytes: options.raw }
+  const url = await ownRegistryUrl(context, options)
+  return { ...options, 'schema-registry': url, isImplied: true, keepsBytes: options.raw }
+}
 
 /**
  * Returns a reader that decodes records. A key or value that is invalid or has an unknown schema is

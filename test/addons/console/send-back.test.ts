@@ -1,9 +1,7 @@
 import { expect, test } from 'vitest'
-import { deadLetterOf } from '../../../src/addons/console/dead-letter.ts'
 import { ConsoleHarness } from './console-harness.ts'
 
 const texts = (...pairs) => pairs.map(([name, text]) => [name, { text }] as const)
-const BINARY = { base64: '/wAB' }
 const STREAMS = texts(
   ['__streams.errors.topic', 'orders'],
   ['__streams.errors.partition', '1'],
@@ -14,100 +12,81 @@ async function withLetters(...all) {
   const harness = await ConsoleHarness.start()
   await harness.create('orders', 2)
   await harness.create('dead', 1)
-  const records = all.map((headers) => ({
+  const records = all.map((headers, i) => ({
     key: null,
-    value: BINARY,
+    value: { text: `letter ${i}` },
     headers,
     partition: 0,
     timestamp: null,
   }))
   await harness.sendRequest('produce', { topic: 'dead', records })
-  const places = all.map((_, offset) => ({ partition: 0, offset }))
+  const requestFor = (offsets) => ({
+    topic: 'dead',
+    records: offsets.map((offset) => ({ partition: 0, offset, to: 'orders' })),
+  })
   return {
-    sendBack: () =>
-      harness.sendRequest('sendBack', { topic: 'dead', to: 'orders', records: places }),
-    copy: () => harness.sendRequest('record', { topic: 'orders', partition: 1, offset: 0 }),
+    harness,
+    sendBack: (offsets, more = {}) =>
+      harness.sendRequest('sendBack', { ...requestFor(offsets), ...more }),
+    preview: (offsets) => harness.sendRequest('previewSendBack', requestFor(offsets)),
+    copy: (offset = 0) => harness.sendRequest('record', { topic: 'orders', partition: 1, offset }),
   }
 }
 
 test.each([
   [
-    'Spring',
-    texts(
-      ['kafka_dlt-original-topic', 'orders'],
-      ['kafka_dlt-original-partition', '\0\0\0\x01'],
-      ['kafka_dlt-original-topic', 'second'],
-      ['kafka_dlt-exception-fqcn', 'Wrapper'],
-      ['kafka_dlt-exception-cause-fqcn', 'Bad'],
-    ),
+    'names another topic',
+    texts(['__connect.errors.topic', 'payments']),
+    'is not a dead letter from orders',
   ],
   [
-    "Spring's retry topics",
-    texts(
-      ['kafka_original-topic', 'orders'],
-      ['kafka_original-partition', '\0\0\0\x01'],
-      ['kafka_dlt-original-consumer-group', 'g'],
-      ['kafka_exception-fqcn', 'Bad'],
-      ['retry_topic-attempts', '\0\0\0\x03'],
-    ),
+    'was already aggregated',
+    [...STREAMS, ...texts(['__samsa.errors.result.timestamp', '1'])],
+    'is an input that',
   ],
-  [
-    'Connect',
-    texts(
-      ['__connect.errors.topic', 'orders'],
-      ['__connect.errors.partition', '1'],
-      ['__connect.errors.exception.class.name', 'Bad'],
-    ),
-  ],
-  ['Streams', STREAMS],
-  [
-    'Spring Cloud Stream',
-    texts(
-      ['x-original-topic', 'orders'],
-      ['x-original-partition', '\0\0\0\x01'],
-      ['x-original-timestamp-type', 'CreateTime'],
-      ['x-exception-fqcn', 'Bad'],
-    ),
-  ],
-  [
-    "an application that writes Spring Cloud Stream's headers as text",
-    texts(
-      ['x-original-topic', 'orders'],
-      ['x-original-partition', '1'],
-      ['x-exception-fqcn', 'Bad'],
-    ),
-  ],
-])('sends a dead letter of %s to its partition, with only its own headers', async (_, headers) => {
-  const own = texts(['kafka_correlationId', '7'], ['x-original-url', '/'], ['x-exception-id', '7'])
-  expect(deadLetterOf(headers)?.exception).toBe('Bad')
-  const { sendBack, copy } = await withLetters([...own, ...headers])
-  expect(await sendBack()).toMatchObject({ left: [], failure: null })
-  expect(await copy()).toMatchObject({ key: null, value: BINARY, headers: own })
-})
-
-test.each([
-  ['names another topic', texts(['__connect.errors.topic', 'payments'])],
-  ['was already aggregated', [...STREAMS, ...texts(['__samsa.errors.result.timestamp', '1'])]],
-  ['came from MQTT', texts(['mqtt.error', 'not JSON'])],
-])('writes nothing if one record %s', async (_, headers) => {
+  ['came from MQTT', texts(['mqtt.error', 'not JSON']), 'is not a dead letter from orders'],
+])('writes nothing if one record %s', async (_, headers, reason) => {
   const { sendBack, copy } = await withLetters(STREAMS, headers)
-  await expect(sendBack()).rejects.toThrow('offset 1 of dead-0 is not a dead letter from orders')
+  await expect(sendBack([0, 1])).rejects.toThrow(`offset 1 of dead-0 ${reason}`)
   await expect(copy()).rejects.toThrow('no record')
 })
 
-test('reads a partition number whose bytes are not UTF-8', () => {
-  const partition = ['kafka_original-partition', { base64: 'AAAAyA==' }] as const
-  expect(
-    deadLetterOf([...texts(['kafka_original-topic', 'a']), partition])?.origin?.partition,
-  ).toBe(200)
+test('writes nothing if one record no longer exists', async () => {
+  const { sendBack, copy } = await withLetters(STREAMS)
+  await expect(sendBack([0, 1])).rejects.toThrow('offset 1 of dead-0 was deleted')
+  await expect(copy()).rejects.toThrow('no record')
 })
 
-test('undoes only the last failure of a record that has failed in two frameworks', async () => {
-  const earlier = texts(['kafka_dlt-original-topic', 'carts'], ['kafka_dlt-exception-fqcn', 'Old'])
-  expect(deadLetterOf([...earlier, ...STREAMS])?.exception).toBe('Bad')
-  const { sendBack, copy } = await withLetters([...earlier, ...STREAMS])
-  await sendBack()
-  expect((await copy()).headers).toEqual(earlier)
+test('sends only the chosen dead letters, and again only by choice', async () => {
+  const { sendBack, preview, copy } = await withLetters(STREAMS, STREAMS, STREAMS)
+  expect((await sendBack([2, 0])).targets).toEqual([{ topic: 'orders', count: 2 }])
+  expect((await preview([0, 1, 2])).found).toEqual({ new: 1, sent: 2, unknown: 0 })
+  await sendBack([0, 1, 2])
+  await sendBack([0], { resend: 'all' })
+  const values = await Promise.all([0, 1, 2, 3].map(async (offset) => (await copy(offset)).value))
+  expect(values).toEqual([0, 2, 1, 0].map((i) => ({ text: `letter ${i}` })))
+  await expect(copy(4)).rejects.toThrow('no record')
+})
+
+test('sends an edited dead letter to its partition, and counts it as sent back', async () => {
+  const { sendBack, preview, copy } = await withLetters(STREAMS)
+  const record = {
+    key: { text: 'k' },
+    value: { text: '6869' },
+    headers: texts(['fixed', 'yes']),
+    partition: 0,
+    timestamp: null,
+  }
+  await sendBack([0], { edit: { record, encoders: { value: { as: 'hex' } } } })
+  expect(await copy()).toMatchObject({
+    key: { text: 'k' },
+    value: { text: 'hi' },
+    headers: [
+      ['fixed', { text: 'yes' }],
+      ['samsa.dead-letter', { text: expect.stringMatching(/:0:0$/) }],
+    ],
+  })
+  expect((await preview([0])).found.sent).toBe(1)
 })
 
 test('rejects a dead letter whose offset now has another record', async () => {
@@ -126,7 +105,11 @@ test('rejects a dead letter whose offset now has another record', async () => {
   const current = await fill('bert')
   expect(await harness.sendRequest('hasRecords', { records: old })).toBe(false)
   expect(await harness.sendRequest('hasRecords', { records: current })).toBe(true)
-  const send = (records) => harness.sendRequest('sendBack', { topic, to: 'orders', records })
+  const send = (records) =>
+    harness.sendRequest('sendBack', {
+      topic,
+      records: records.map((one) => ({ ...one, to: 'orders' })),
+    })
   await expect(send(old)).rejects.toThrow('dead-0 now has another record')
-  expect((await send(current)).written).toEqual([{ partition: 1, offset: 0, count: 1 }])
+  expect((await send(current)).targets).toEqual([{ topic: 'orders', count: 1 }])
 })

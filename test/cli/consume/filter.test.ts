@@ -2,7 +2,7 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { consume } from '../../../src/cli/consume/command.ts'
-import { parseFilter } from '../../../src/cli/consume/filter.ts'
+import { parseFilter } from '../../../src/cli/shared/record-filter.ts'
 import { produce } from '../../../src/cli/produce/command.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { fakeContext } from '../fake-context.ts'

@@ -7,7 +7,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { deadLetterOf } from '../../../src/addons/console/dead-letter.ts'
 import { combineServices } from '../../../src/telemetry/services.ts'
 import { poll, sleep, until } from '../../support/until.ts'
 import { PASSWORD, PAYMENT_READERS, SPRING } from './applications.ts'
@@ -83,19 +82,13 @@ async function sendBackDeadLetter(order: string): Promise<void> {
   await spring.prints(`gave up ${order}`)
   rmSync(outage)
 
-  const topic = 'orders-dlt'
-  const { partitions } = await broker.sendRequest('topic', { topic })
-  const record = { partition: partitions.find(({ end }) => end > 0).partition, offset: 0 }
-  const letter = deadLetterOf((await broker.sendRequest('record', { topic, ...record })).headers)
-  assert.equal(letter?.exception, 'java.lang.IllegalStateException')
-  assert.match(letter.message, /The bank is down/)
-  assert.deepEqual(letter.origin, { topic: 'orders', partition: record.partition })
-  const { failure } = await broker.sendRequest('sendBack', {
-    topic,
-    to: 'orders',
-    records: [record],
-  })
-  check('a dead letter is sent back', failure, null)
+  const run = async (action: string) =>
+    JSON.parse(await broker.samsa(['dead-letters', action, 'orders-dlt', '--json']))
+  const { source, exception, message } = await run('list')
+  assert.deepEqual([source, exception], ['orders', 'java.lang.IllegalStateException'])
+  assert.match(message, /The bank is down/)
+  check('a dead letter is sent back', (await run('send-back')).count, 1)
+  check('a dead letter is sent back once', (await run('send-back')).count, 0)
 }
 
 /** Stops all threads, as a debugger does, until every group has lost its members. */

@@ -10,6 +10,7 @@ import { startSamsa } from '../apache-kafka/samsa.ts'
 import { ADMIN_CHECKS } from './admin-checks.ts'
 import { CHECKS } from './checks.ts'
 import { CHANGE_CHECKS } from './change-checks.ts'
+import { DEAD_LETTER_CHECKS } from './dead-letter-checks.ts'
 import { FLOW_CHECKS } from './flow-checks.ts'
 import { GROUP_CHECKS } from './group-checks.ts'
 import { OVERVIEW_CHECKS } from './overview-checks.ts'
@@ -47,6 +48,7 @@ const ALL = {
   ...SUBJECT_CHECKS,
   ...OVERVIEW_CHECKS,
   ...CHANGE_CHECKS,
+  ...DEAD_LETTER_CHECKS,
 }
 const words = process.argv.slice(2)
 const texts = words.filter((word) => !(word in CLUSTERS))

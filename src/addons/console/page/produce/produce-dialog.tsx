@@ -22,6 +22,7 @@ import {
   encodersOf,
   type Entry,
   formOf,
+  forOtherTopic,
   type HeaderEntry,
   hintOf,
   isHidden,
@@ -31,43 +32,38 @@ import {
   type TopicFormats,
   withEncoder,
 } from './record-form.ts'
+import { useSendEdited } from './send-edited.tsx'
 
 interface ProduceProps {
   readonly topic: string
   readonly partitions: number
   readonly decoders: Decoders
   /** An existing record that prefills the form. */
-  readonly like?: FullRecord
+  readonly like: FullRecord | undefined
+  /** The first target of that record. Default: its own topic. */
+  readonly to: string | undefined
   readonly onClose: () => void
 }
 
-export function ProduceDialog({
-  topic: from,
-  partitions: own,
-  decoders,
-  like,
-  onClose,
-}: ProduceProps) {
-  const [kept, keep] = useSessionState(`record form ${from}`, EMPTY)
-  const { topic, setTopic, names, partitions } = useTarget(from, own, like !== undefined)
-  const [form, setForm] = useState(() => (like === undefined ? kept : formOf(like, decoders)))
-  const latest = useRef(form)
-  const set = (changes: Partial<RecordForm>): void => {
-    latest.current = applyEdit(latest.current, changes)
-    setForm(latest.current)
-    // A resent record pins its schema version and partition, which a new record must not inherit.
-    if (like === undefined && !isLarge(latest.current)) keep(latest.current)
-  }
+export function ProduceDialog(props: ProduceProps) {
+  const { topic: from, decoders, like, onClose } = props
+  const { topic, setTopic, names, partitions } = useTarget(props)
+  const { typed, latest, set } = useForm(props)
   const subjects = usePolled('subjects', 0, (signal) => callApi('subjects', {}, signal))
   const formats = { topic, decoders, subjects: subjects.response ?? [] }
-  const { count: total, sent, isBusy, error, start } = useProduce(form, latest, set, formats)
+  const producing = useProduce(typed, latest, set, formats)
+  const back = useSendEdited(from, like, typed, formats)
+  const { count: total, isBusy, error, start } = back ?? producing
+  const form = back?.form ?? typed
+  const sent = back === undefined ? producing.sent : undefined
+  const label = total === 1 ? 'Produce' : `Produce ${count(total)} records`
   // Wait for the list of subjects. Otherwise plain text could be written to a topic that has a
   // schema.
   const hasNone = useContext(ClusterContext)?.registry === null
   const isKnown = hasNone || (subjects.response ?? subjects.error) !== undefined
   const isReady = total > 0 && topic !== '' && isKnown
   return (
-    <Dialog title={`Produce to ${topic}`} onClose={onClose} isWide>
+    <Dialog title={`${back ? 'Send back' : 'Produce'} to ${topic}`} onClose={onClose} isWide>
       <form
         onSubmit={(event) => {
           event.preventDefault()
@@ -85,28 +81,46 @@ export function ProduceDialog({
             offers={names}
             set={(name) => {
               setTopic(name)
-              set({ partition: '' })
+              set(forOtherTopic(latest.current))
             }}
           />
         )}
-        <Key form={form} set={set} partitions={partitions} />
-        <Value form={form} set={set} />
+        <Key form={form} set={set} partitions={partitions} source={back} />
+        <Value form={form} set={set} isSingle={back !== undefined} />
         <Sample form={form} set={set} formats={formats} />
         <Encoding form={form} set={set} formats={formats} />
         <Headers form={form} set={set} />
         <Failure error={error ?? subjects.error} />
+        {back?.notices}
         {sent === undefined ? null : <SentNotice {...sent} onClose={onClose} />}
         <footer>
           <button type="button" class="button" onClick={onClose}>
             Close
           </button>
           <button class="button main" disabled={isBusy || !isReady}>
-            {total === 1 ? 'Produce' : `Produce ${count(total)} records`}
+            {back ? 'Send back' : label}
           </button>
         </footer>
       </form>
     </Dialog>
   )
+}
+
+function useForm({ topic: from, to = from, like, decoders }: ProduceProps) {
+  const [kept, keep] = useSessionState(`record form ${from}`, EMPTY)
+  const [typed, setForm] = useState(() => {
+    if (like === undefined) return kept
+    const resent = formOf(like, decoders)
+    return to === from ? resent : applyEdit(resent, forOtherTopic(resent))
+  })
+  const latest = useRef(typed)
+  const set = (changes: Partial<RecordForm>): void => {
+    latest.current = applyEdit(latest.current, changes)
+    setForm(latest.current)
+    // A resent record pins its schema version and partition, which a new record must not inherit.
+    if (like === undefined && !isLarge(latest.current)) keep(latest.current)
+  }
+  return { typed, latest, set }
 }
 
 /**
@@ -137,10 +151,10 @@ function useProduce(
 }
 
 /** Holds the target topic, which the user can change when resending a record. */
-function useTarget(from: string, partitions: number, isFree: boolean) {
-  const [topic, setTopic] = useState(from)
+function useTarget({ topic: from, to = from, partitions, like }: ProduceProps) {
+  const [topic, setTopic] = useState(to)
   const { response: all = [] } = usePolled('topics', 0, (signal) => {
-    return isFree ? callApi('topics', {}, signal) : Promise.resolve([])
+    return like ? callApi('topics', {}, signal) : Promise.resolve([])
   })
   return {
     topic,
@@ -173,7 +187,13 @@ interface PartProps {
   readonly set: (changes: Partial<RecordForm>) => void
 }
 
-function Key({ form, set, partitions }: PartProps & { readonly partitions: number }) {
+interface KeyProps extends PartProps {
+  readonly partitions: number
+  /** Set for a dead letter, which goes to the partition that it came from. */
+  readonly source: { readonly partition: number | null } | undefined
+}
+
+function Key({ form, set, partitions, source }: KeyProps) {
   const hasLineKeys = form.isLines && !form.isTombstone && form.lineKeys?.some(Boolean)
   const keyHint = useHint(form.key)
   return (
@@ -188,17 +208,24 @@ function Key({ form, set, partitions }: PartProps & { readonly partitions: numbe
           onInput={(event) => set({ key: { text: event.currentTarget.value } })}
         />
       </label>
-      <PartitionField
-        partitions={Array.from({ length: partitions }, (_, each) => each)}
-        value={form.partition}
-        whenNone="Auto (by key)"
-        onChange={(partition) => set({ partition })}
-      />
+      {source === undefined ? (
+        <PartitionField
+          partitions={Array.from({ length: partitions }, (_, each) => each)}
+          value={form.partition}
+          whenNone="Auto (by key)"
+          onChange={(partition) => set({ partition })}
+        />
+      ) : (
+        <label class="stacked">
+          <span>Partition</span>
+          <input class="field" disabled value={source.partition ?? 'Auto (by key)'} />
+        </label>
+      )}
     </div>
   )
 }
 
-function Value({ form, set }: PartProps) {
+function Value({ form, set, isSingle }: PartProps & { readonly isSingle: boolean }) {
   const hint = useHint(form.value)
   return (
     <div class="stacked">
@@ -209,7 +236,7 @@ function Value({ form, set }: PartProps) {
           <input
             type="checkbox"
             checked={form.isLines}
-            disabled={form.isTombstone || isHidden(form.value)}
+            disabled={isSingle || form.isTombstone || isHidden(form.value)}
             onChange={() => set({ isLines: !form.isLines })}
           />
           One record per line

@@ -107,6 +107,12 @@ export function applyEdit(form: RecordForm, changes: Partial<RecordForm>): Recor
 
 const TEXT = { as: 'text' } as const
 
+/** Returns the edit that goes with a new target topic, whose schemas then encode plain text. */
+export function forOtherTopic({ encoders = {} }: RecordForm): Partial<RecordForm> {
+  const own = Object.entries(encoders).filter(([, encoder]) => encoder?.as !== 'text')
+  return { partition: '', encoders: Object.fromEntries(own) }
+}
+
 /** The information from which a topic's default encoders are derived. */
 export interface TopicFormats {
   readonly topic: string
@@ -125,13 +131,15 @@ export function encoderOf(form: RecordForm, part: 'key' | 'value', formats: Topi
 }
 
 /**
- * Returns the encoders for the key and the value. A resent record's original content is already
- * serialized and plain text needs no encoder, so these are omitted.
+ * Returns the encoders for the key and the value. Plain text needs none, and neither does a resent
+ * record's original content, unless it is text that goes to another topic.
  */
 export function encodersOf(form: RecordForm, formats: TopicFormats): Encoders {
+  const isText = (part: 'key' | 'value'): boolean =>
+    form[part].kept === undefined || (form.encoders?.[part] === undefined && !isHidden(form[part]))
   const isTyped = {
-    key: form.key.kept === undefined,
-    value: form.value.kept === undefined || (form.isLines && !isHidden(form.value)),
+    key: isText('key'),
+    value: isText('value') || (form.isLines && !isHidden(form.value)),
   }
   const all = (['key', 'value'] as const).map(
     (part) => [part, encoderOf(form, part, formats)] as const,

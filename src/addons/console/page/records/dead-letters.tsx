@@ -1,39 +1,29 @@
 // Shows why a record is a dead letter, and sends dead letters back after a confirmation.
-import { useEffect, useRef, useState } from 'preact/hooks'
-import type { FullRecord, RecordLocation, RecordRow } from '../../contract.ts'
-import { type DeadLetter, deadLetterOf, MAX_SENT_BACK } from '../../dead-letter.ts'
+import { useState } from 'preact/hooks'
+import { OBSTACLES } from '../../../dead-letters/headers.ts'
+import type { SendBackCounts } from '../../../dead-letters/results.ts'
+import type { DeadLetterRef, FullRecord, RecordRow } from '../../contract.ts'
 import { callApi } from '../api-client.ts'
 import { useCanChange } from '../cluster.ts'
 import { Dialog, Form, useAction } from '../components/dialog.tsx'
 import { count, plural } from '../format.ts'
 import { pathTo } from '../routing.ts'
+import { deadLetterInRow, deadLetterOf } from './dead-letter-of.ts'
+import { useResendChoice } from './resend-choice.tsx'
 
-type DeadLetterRef = Omit<RecordLocation, 'topic'> & { readonly to: string }
-
-/** A live list renders the same rows many times. */
-const deadLettersByRow = new WeakMap<RecordRow, DeadLetter | undefined>()
-
-/** The texts may be truncated, and the partition may be missing. */
-export function deadLetterInRow(row: RecordRow): DeadLetter | undefined {
-  if (row.headers.length > 0 && !deadLettersByRow.has(row)) {
-    deadLettersByRow.set(
-      row,
-      deadLetterOf(row.headers.map(({ name, value }) => [name, value?.isBinary ? null : value])),
-    )
-  }
-  return deadLettersByRow.get(row)
-}
-
-export function DeadLetterCause({
-  topic,
-  record,
-}: {
+interface CauseProps {
   readonly topic: string
   readonly record: FullRecord
-}) {
-  const letter = deadLetterOf(record.headers)
-  if (letter === undefined) return null
-  const { exception = 'Dead letter', message, stackTrace, origin } = letter
+  /** Opens the record for editing, with this target topic. */
+  readonly onEdit: ((to: string) => void) | undefined
+}
+
+export function DeadLetterCause({ topic, record, onEdit }: CauseProps) {
+  const canChange = useCanChange()
+  const { failure, origin, obstacle } = deadLetterOf(record)
+  if ((failure ?? origin) === undefined) return null
+  const { exception = 'Dead letter', message } = failure ?? {}
+  const stackTrace = failure?.stackTrace()
   const { partition, offset, fingerprint } = record
   return (
     <section class="dead-letter" aria-label="Failure">
@@ -53,12 +43,22 @@ export function DeadLetterCause({
           </pre>
         </details>
       )}
-      {origin === undefined ? null : (
-        <SendBack
-          topic={topic}
-          letters={[{ partition, offset, fingerprint, to: origin.topic }]}
-          label={`Send back to ${origin.topic}`}
-        />
+      {obstacle === undefined ? null : (
+        <p class="faint">This dead letter cannot be sent back. It {OBSTACLES[obstacle]}.</p>
+      )}
+      {origin === undefined || !canChange ? null : (
+        <div class="related">
+          <SendBack
+            topic={topic}
+            letters={[{ partition, offset, fingerprint, to: origin.topic }]}
+            label={`Send back to ${origin.topic}`}
+          />
+          {onEdit === undefined ? null : (
+            <button class="button" onClick={() => onEdit(origin.topic)}>
+              Edit and send back
+            </button>
+          )}
+        </div>
       )}
     </section>
   )
@@ -74,7 +74,7 @@ export function SendBackListed({
 }) {
   const deadLetters = rows.flatMap((row) => {
     const { partition, offset, fingerprint, transaction = 'committed' } = row
-    const to = deadLetterInRow(row)?.origin?.topic
+    const to = deadLetterInRow(row).origin?.topic
     return to === undefined || transaction !== 'committed'
       ? []
       : { partition, offset, fingerprint, to }
@@ -100,10 +100,7 @@ function SendBack({ topic, letters: deadLetters, label }: Props & { readonly lab
   return (
     <>
       {canChange && deadLetters.length > 0 ? (
-        <button
-          class="button"
-          onClick={() => setChosen(deadLetters.toSorted((a, b) => a.offset - b.offset))}
-        >
+        <button class="button" onClick={() => setChosen(deadLetters)}>
           {label}
         </button>
       ) : null}
@@ -116,56 +113,64 @@ function SendBack({ topic, letters: deadLetters, label }: Props & { readonly lab
 
 function SendBackDialog({
   topic,
-  letters: deadLetters,
+  letters: records,
   onClose,
 }: Props & { readonly onClose: () => void }) {
-  // After a failure, another attempt sends only the records that were not acknowledged.
-  const [left, setLeft] = useState(deadLetters)
-  const isOpen = useRef(true)
-  useEffect(() => () => void (isOpen.current = false), [])
+  const choice = useResendChoice(topic, records)
+  const [result, setResult] = useState<SendBackCounts>()
   const action = useAction(async () => {
-    for (let rest = left; rest.length > 0 && isOpen.current;) {
-      const { to } = rest[0]!
-      const records = rest.filter((one) => one.to === to).slice(0, MAX_SENT_BACK)
-      const { left: failed, failure } = await callApi('sendBack', { topic, to, records })
-      const sent = new Set(records.filter((_, i) => !failed.includes(i)))
-      setLeft((rest = rest.filter((one) => !sent.has(one))))
-      if (failure === null) continue
-      const unsure = ` ${plural(failure.unsure, 'more record')} may have been written.`
-      throw new Error(failure.error + (failure.unsure > 0 ? unsure : ''))
-    }
+    const { resend } = choice
+    setResult(await callApi('sendBack', { topic, records, resend }).finally(() => choice.refresh()))
   })
-  const sentCount = deadLetters.length - left.length
+  const targets = Array.from(
+    Map.groupBy(records, ({ to }) => to),
+    ([to, { length }]) => ({ topic: to, count: length }),
+  )
   return (
     <Dialog title="Send back dead letters" onClose={onClose}>
-      <ul>
-        {Array.from(new Set(deadLetters.map(({ to }) => to)), (to) => (
-          <li key={to}>
-            {plural(deadLetters.filter((one) => one.to === to).length, 'record')} to{' '}
-            <a href={pathTo('topics', to)}>
-              <bdi>{to}</bdi>
-            </a>
-          </li>
-        ))}
-      </ul>
-      {sentCount === 0 ? null : (
-        <p role="status">
-          Sent {count(sentCount)} of {plural(deadLetters.length, 'record')}.
-        </p>
-      )}
-      {left.length === 0 ? null : (
+      {result === undefined ? (
         <Form
           action={action}
-          title={`Send ${plural(left.length, 'record')}`}
-          isReady
+          title={action.isBusy ? 'Sending…' : `Send ${plural(choice.count, 'record')}`}
+          isReady={choice.count > 0}
           onClose={onClose}
         >
+          <ul>
+            {targets.map((one) => (
+              <li key={one.topic}>
+                {plural(one.count, 'record')} from <TopicLink topic={one.topic} />
+              </li>
+            ))}
+          </ul>
           <p>
-            Every group that reads there receives them again. They also stay in <bdi>{topic}</bdi>,
-            and the console does not remember which were sent back before.
+            Every group that reads there receives them again. They also stay in <bdi>{topic}</bdi>.
           </p>
+          {choice.fields}
         </Form>
+      ) : (
+        <SentBack result={result} />
       )}
     </Dialog>
+  )
+}
+
+export function SentBack({ result: { targets } }: { readonly result: SendBackCounts }) {
+  return (
+    <div class="notice" role="status">
+      {targets.length === 0 ? 'Nothing was sent, because another run has come first.' : null}
+      {targets.map((one) => (
+        <div key={one.topic}>
+          Sent {plural(one.count, 'record')} back to <TopicLink topic={one.topic} />.
+        </div>
+      ))}
+    </div>
+  )
+}
+
+function TopicLink({ topic }: { readonly topic: string }) {
+  return (
+    <a href={pathTo('topics', topic)}>
+      <bdi>{topic}</bdi>
+    </a>
   )
 }

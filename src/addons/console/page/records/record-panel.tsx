@@ -30,7 +30,7 @@ interface PanelProps {
   readonly onFind: (path: string, json: string) => void
   /** Set outside the topic's own page, to link to the record there. */
   readonly showsTopic?: boolean
-  readonly onSendAgain?: (record: FullRecord) => void
+  readonly onSendAgain?: (record: FullRecord, to?: string) => void
 }
 
 export function RecordPanel(props: PanelProps) {
@@ -78,7 +78,11 @@ export function RecordPanel(props: PanelProps) {
           ) : null
         ) : (
           <>
-            <DeadLetterCause topic={topic} record={record} />
+            <DeadLetterCause
+              topic={topic}
+              record={record}
+              onEdit={onSendAgain && ((to) => onSendAgain(record, to))}
+            />
             <Contents record={record} onFind={onFind} />
             <RelatedSearches record={record} />
             <RecordWay topic={topic} partition={partition} offset={offset} />

@@ -5,7 +5,8 @@ import { useEffect, useRef } from 'preact/hooks'
 import { startOf } from '../../../../../base/printable.ts'
 import type { Decoders, RecordRow, ContentPreview, TopicInfo, FullRecord } from '../../contract.ts'
 import { updateQuery } from '../routing.ts'
-import { deadLetterInRow, SendBackListed } from './dead-letters.tsx'
+import { deadLetterInRow } from './dead-letter-of.ts'
+import { SendBackListed } from './dead-letters.tsx'
 import { DecoderButton } from './decoder-dialog.tsx'
 import { Failure } from '../components/dialog.tsx'
 import { count, fullTime, partitionNames, plural, size, time, ZONE, ZONE_NAME } from '../format.ts'
@@ -29,7 +30,7 @@ interface RecordsViewProps {
   readonly reloadCount: number
   /** Incremented when the produce dialog closes. */
   readonly produceCount: number
-  readonly produce: (like?: FullRecord) => void
+  readonly produce: (like?: FullRecord, to?: string) => void
   readonly decoders: Decoders
   readonly setDecoders: (decoders: Decoders) => void
 }
@@ -251,7 +252,7 @@ function markOf({ transaction }: RecordRow): string {
 
 export function KeyAndValueCells({ row }: { readonly row: RecordRow }) {
   const mark = markOf(row)
-  const { exception, message } = deadLetterInRow(row) ?? {}
+  const { exception, message } = deadLetterInRow(row).failure ?? {}
   return (
     <>
       <span role="cell" class="key">

@@ -33,7 +33,11 @@ const TABS = {
 } as const
 
 type OpenDialog =
-  | { readonly what: 'produce'; readonly like?: FullRecord }
+  | {
+      readonly what: 'produce'
+      readonly like: FullRecord | undefined
+      readonly to: string | undefined
+    }
   | { readonly what: 'export' | 'import' | 'grow' | 'clone' | 'empty' | 'delete' }
 
 interface TopicPageProps {
@@ -50,8 +54,8 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
   const [produceCount, setProduceCount] = useState(0)
   const [decoders, setDecoders] = useDecoders(topic)
   const canChange = useCanChange()
-  const produce = (like?: FullRecord): void => {
-    if (canChange) setDialog(like === undefined ? { what: 'produce' } : { what: 'produce', like })
+  const produce = (like?: FullRecord, to?: string): void => {
+    if (canChange) setDialog({ what: 'produce', like, to })
   }
   const done = (): void => {
     setDialog(undefined)
@@ -162,8 +166,8 @@ function TopicDialogs(props: TopicDialogsProps) {
     case undefined:
       return null
     case 'produce': {
-      const like = dialog.like === undefined ? {} : { like: dialog.like }
-      return <ProduceDialog {...{ topic, partitions, decoders }} {...like} onClose={done} />
+      const { like, to } = dialog
+      return <ProduceDialog {...{ topic, partitions, decoders, like, to }} onClose={done} />
     }
     case 'export':
       return <ExportDialog {...{ topic, isInternal, query, decoders }} onClose={done} />

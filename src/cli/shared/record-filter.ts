@@ -1,11 +1,11 @@
-// `samsa consume --filter` applies the console's search to decoded records. It reports the progress
+// The option --filter applies the console's search to decoded records. It reports the progress
 // of a long scan, and the likely cause if nothing matches.
 import { formatCount } from '../../../base/number-text.ts'
 import { printableLines } from '../../../base/printable.ts'
 import type { RecordMatcher } from '../../addons/record-search/matcher.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
-import type { CommandContext } from '../shared/context.ts'
-import type { ShownRecord } from '../shared/record-reader.ts'
+import type { CommandContext } from './context.ts'
+import type { ShownRecord } from './record-reader.ts'
 
 export const FILTER_OPTIONS = {
   filter: {

@@ -1,11 +1,18 @@
-// Reports that an open transaction keeps `samsa consume` from reading records that exist.
-import { LAST_STABLE, LATEST, topicOffsets } from '../../client/index.ts'
-import type { ConsumeRun, SelectedTopic } from './selection.ts'
+// Reports that an open transaction keeps a command from reading records that exist.
+import { type Client, LAST_STABLE, LATEST, topicOffsets } from '../../client/index.ts'
+import type { CommandContext } from './context.ts'
+
+interface Reading {
+  readonly context: CommandContext
+  readonly client: Client
+  readonly signal?: AbortSignal
+}
 
 /** Prints at most one line. Never rejects, because the read reports the same errors. */
 export async function noteOpenTransactions(
-  { context, client, signal }: ConsumeRun,
-  selected: readonly SelectedTopic[],
+  { context, client, signal }: Reading,
+  selected: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
+  advice: string,
 ): Promise<void> {
   try {
     const { topics } = await client.metadata(selected.map(({ topic }) => topic))
@@ -17,11 +24,8 @@ export async function noteOpenTransactions(
         (at) => (stable.get(topic)?.get(at) ?? Infinity) < (ends.get(topic)?.get(at) ?? 0),
       ),
     )
-    if (held === undefined || signal.aborted) return
-    context.error(
-      `An open transaction holds back records of ${held.topic}. To print them, pass ` +
-        '--no-committed.\n',
-    )
+    if (held === undefined || signal?.aborted) return
+    context.error(`An open transaction holds back records of ${held.topic}. ${advice}\n`)
   } catch {
     // The note is optional.
   }
