@@ -71,7 +71,7 @@ export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   readonly topic: { request: { topic: string }; response: TopicInfo }
   readonly createTopic: { request: NewTopic; response: EmptyBody }
   readonly deleteTopic: { request: { topic: string } & Seen; response: EmptyBody }
-  readonly emptyTopic: { request: { topic: string } & Seen; response: EmptyBody }
+  readonly emptyTopic: { request: EmptyTopic & Seen; response: EmptyBody }
   readonly findKeyHash: { request: CopyPlan; response: { hash?: Partitioner | undefined } }
   readonly copyRecords: { request: CopyRequest; line: CopyLine }
   readonly records: { request: RecordsRequest; response: RecordsPage }
@@ -276,6 +276,12 @@ export interface TopicInfo {
   /** The settings that are overridden for this topic. */
   readonly settings: Readonly<Record<string, string>>
   readonly policy: string
+}
+
+export interface EmptyTopic {
+  readonly topic: string
+  /** By partition, the offset before which records are deleted (default: all records). */
+  readonly ends?: Readonly<Record<number, number>>
 }
 
 export interface NewTopic {

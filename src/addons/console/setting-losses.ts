@@ -38,7 +38,7 @@ interface AffectedTopic {
 
 /**
  * Returns what a change can delete, by topic. A node's setting affects the topics that do not
- * override it. The numbers are upper bounds, because Kafka deletes whole segments.
+ * override it. Kafka deletes whole segments, so an expired record can stay for a while.
  */
 export async function previewSetting(
   session: ClusterSession,
@@ -202,8 +202,9 @@ function describeLosses(logs: readonly Log[], { before, after }: CleanupChange):
   const messages: string[] = []
   if (expired > 0) {
     messages.push(
-      `Up to ${formatCount(expired)} of ${plural(records, 'record')} will be deleted. ` +
-        `By their timestamps, they are older than the retention time, or will be within ${SOON_MS / 60_000} minutes.`,
+      `${formatCount(expired)} of ${plural(records, 'record')} will expire now or within ` +
+        `${SOON_MS / 60_000} minutes, by their timestamps. Later records expire too, including ` +
+        'those that arrive before you confirm.',
     )
   }
   const tooLarge = logs.filter((log) => log.records > 0 && log.bytes > after.bytes).length

@@ -5,7 +5,11 @@ import { Backoff } from '../../../base/retry.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { describeTopicConfigs } from '../../client/admin/configs.ts'
-import { deleteAllRecords } from '../../client/admin/delete-all-records.ts'
+import {
+  deleteAllRecords,
+  deleteRecordsAt,
+  type FailedDeletion,
+} from '../../client/admin/delete-all-records.ts'
 import { logBounds } from '../../client/admin/lag.ts'
 import { partitionSizes, replicasOn } from '../../client/admin/log-dirs.ts'
 import {
@@ -24,7 +28,14 @@ import {
   type TopicMetadata,
 } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
-import type { NewTopic, TopicEntry, TopicInfo, TopicStatsResponse, Seen } from './contract.ts'
+import type {
+  EmptyTopic,
+  NewTopic,
+  TopicEntry,
+  TopicInfo,
+  TopicStatsResponse,
+  Seen,
+} from './contract.ts'
 import { liveMetadata, readablePartitions, noLeaderError } from './leaders.ts'
 import { ConsoleError, kafkaFailure, requireSeen } from './errors.ts'
 import { topicVersion } from './versions.ts'
@@ -221,18 +232,36 @@ export async function deleteTopic(
     throw kafkaFailure('The topic was not deleted', errorCode, errorMessage)
 }
 
-/** Deletes all records of a topic. New records continue from the current end offsets. */
+/** Deletes the records of a topic. New records continue from the current end offsets. */
 export async function emptyTopic(
   session: ClusterSession,
-  { topic: name, seen }: { readonly topic: string } & Seen,
+  { topic: name, ends, seen }: EmptyTopic & Seen,
 ): Promise<void> {
   const client = await session.client()
   const { leaderless } = await readablePartitions(client, name, null)
   if (leaderless.length > 0) throw noLeaderError(name, leaderless)
   await requireSeenTopic(client, name, seen)
-  const failed = await deleteAllRecords(client, name)
+  const failed = await (ends ? deleteBefore(client, name, ends) : deleteAllRecords(client, name))
   if (failed !== undefined) {
     const what = `The records of partition ${failed.partition} were not deleted`
     throw kafkaFailure(what, failed.errorCode, null)
   }
+}
+
+async function deleteBefore(
+  client: Client,
+  topic: string,
+  ends: Readonly<Record<number, number>>,
+): Promise<FailedDeletion | undefined> {
+  const { partitions } = (await liveMetadata(client, [topic])).topics[0]!
+  const deletions = partitions.flatMap(({ partitionIndex: partition, leaderId }) => {
+    const offset = ends[partition]
+    return offset === undefined ? [] : { topic, partition, offset, leaderId }
+  })
+  for (const [leaderId, led] of Map.groupBy(deletions, (one) => one.leaderId)) {
+    for (const [index, { errorCode }] of (await deleteRecordsAt(client, leaderId, led)).entries()) {
+      if (errorCode !== errors.NONE) return { partition: led[index]!.partition, errorCode }
+    }
+  }
+  return undefined
 }

@@ -38,6 +38,26 @@ test.each(['deleteTopic', 'emptyTopic', 'addPartitions'] as const)(
   },
 )
 
+test.each([false, true])(
+  'emptyTopic spares later records (emptied since: %s)',
+  async (isEmptied) => {
+    const harness = await start()
+    const bounds = async () =>
+      (await harness.sendRequest('topic', { topic: 't' })).partitions.map(({ start, end }) => [
+        start,
+        end,
+      ])
+    if (isEmptied) await harness.sendRequest('emptyTopic', { topic: 't' })
+    await harness.sendRequest('addPartitions', { topic: 't', partitions: 3 })
+    await harness.produce(
+      't',
+      [0, 1, 2].map((partition) => record('new', { partition })),
+    )
+    await harness.sendRequest('emptyTopic', { topic: 't', ends: { 0: 2, 1: 0 } })
+    expect((await bounds()).join(' ')).toBe('2,3 0,1 0,1')
+  },
+)
+
 test.each([
   ['retention.ms', { topic: 't' }, { topic: 't' }],
   ['log.retention.ms', { node: 1 }, { node: 1 }],

@@ -20,11 +20,11 @@ async function start(settings: Record<string, string> = {}, brokerSettings: stri
 }
 
 test.each([
-  ['retention.ms', '3600', /^t: Up to 3 of 3 records will be deleted/],
-  ['retention.ms', `${HOUR}`, /^t: Up to 2 of 3 records will be deleted/],
-  ['retention.ms', '-0', /^t: Up to 3 of 3 records will be deleted/],
-  ['retention.ms', ' -000 ', /^t: Up to 3 of 3 records will be deleted/],
-  ['retention.ms', '+03600', /^t: Up to 3 of 3 records will be deleted/],
+  ['retention.ms', '3600', /^t: 3 of 3 records will expire.*Later records expire too/],
+  ['retention.ms', `${HOUR}`, /^t: 2 of 3 records will expire.*Later records expire too/],
+  ['retention.ms', '-0', /^t: 3 of 3 records will expire.*Later records expire too/],
+  ['retention.ms', ' -000 ', /^t: 3 of 3 records will expire.*Later records expire too/],
+  ['retention.ms', '+03600', /^t: 3 of 3 records will expire.*Later records expire too/],
   ['retention.bytes', '-0', /oldest records of 1 partition /],
   ['retention.bytes', '-2', /^$/],
   ['cleanup.policy', ' compact , compact', /only the newest record of each key/],
@@ -44,14 +44,14 @@ test.each([
 test('retention counts on a compacted topic only once its policy includes delete', async () => {
   const { preview } = await start({ 'cleanup.policy': 'compact', 'retention.ms': `${HOUR}` })
   expect(await preview('retention.ms', '1')).toBe('')
-  expect(await preview('cleanup.policy', 'compact,delete')).toMatch(/^t: Up to 2 of 3 [^\n]*$/)
-  expect(await preview('cleanup.policy', null)).toMatch(/Up to 2 of 3/)
+  expect(await preview('cleanup.policy', 'compact,delete')).toMatch(/^t: 2 of 3 [^\n]*$/)
+  expect(await preview('cleanup.policy', null)).toMatch(/2 of 3/)
 })
 
 test.each([
   [[], /^$/],
   [['log.retention.hours=3'], /^$/],
-  [['log.retention.hours=1'], /Up to 2 of 3/],
+  [['log.retention.hours=1'], /2 of 3/],
 ])('previews the removal of an override with the broker settings %j', async (set, expected) => {
   const { preview } = await start({ 'retention.ms': '-1' }, set)
   expect(await preview('retention.ms', null)).toMatch(expected)
@@ -63,11 +63,11 @@ test('a setting of all nodes affects the topics that have records and no overrid
   await harness.create('own', 1, { 'retention.ms': '-1' })
   await harness.produce('own', [record('v')])
   for (const value of ['3600', '-0'])
-    expect(await preview('log.retention.ms', value, {})).toMatch(/^t: Up to 3 of 3 [^\n]*$/)
+    expect(await preview('log.retention.ms', value, {})).toMatch(/^t: 3 of 3 [^\n]*$/)
 })
 
 test('a very short retention also counts the records with a future timestamp', async () => {
   const { harness, preview } = await start()
   await harness.produce('t', [record('v', { timestamp: harness.broker.clock.now() + HOUR / 2 })])
-  expect(await preview('retention.ms', '3600')).toMatch(/Up to 4 of 4/)
+  expect(await preview('retention.ms', '3600')).toMatch(/4 of 4/)
 })

@@ -52,8 +52,14 @@ export function useRoute(): Route {
   const [current, setCurrent] = useState(currentRoute)
   useLayoutEffect(() => {
     watchPlaces()
+    let last = new URL(location.href)
     const look = ({ type }: Event): void => {
       isFromHistory = type === 'popstate'
+      // Closing a record with Back does not undo a pause.
+      const hadRecord = last.pathname === location.pathname && last.searchParams.has('record')
+      if (isFromHistory && hadRecord)
+        history.replaceState(history.state, '', withQuery({ live: last.searchParams.get('live') }))
+      last = new URL(location.href)
       if (isFromHistory) switchPlace()
       setCurrent(currentRoute())
     }

@@ -17,6 +17,9 @@ export const JOBS: readonly Job[] = [
   shortenRetention,
   changeOutdatedSetting,
   deleteRecreatedTopic,
+  emptyRefilledTopic,
+  repeatClone,
+  pauseAtRecord,
   importAgain,
   importAmbiguousTable,
   filterFromOffset,
@@ -42,11 +45,11 @@ async function shortenRetention(visitor: Visitor, kafka: Kafka): Promise<void> {
   await visitor.button('Edit retention.ms')
   await dialog.getByLabel('Value').fill('-0')
   await visitor.button('Save')
-  await shows(dialog, /Up to 5,000 of 5,000 records will be deleted/)
+  await shows(dialog, /5,000 of 5,000 records will expire.*Later records expire too/)
   await dialog.getByLabel('Value').fill('3600')
   await dialog.getByText('3.6 seconds').waitFor()
   await doubleClick(dialog.getByRole('button', { name: 'Save' }), () =>
-    shows(dialog, /Up to 5,000 of 5,000 records will be deleted/),
+    shows(dialog, /5,000 of 5,000 records will expire.*Later records expire too/),
   )
   await auditFully(visitor.page)
   assert.deepEqual((await call(visitor, 'topic', { topic: 'kept' })).settings, {})
@@ -84,6 +87,61 @@ async function deleteRecreatedTopic(visitor: Visitor, kafka: Kafka): Promise<voi
   await page.getByText('· 2 partitions').waitFor()
   await visitor.button('Delete topic')
   await shows(dialog.getByRole('alert'), /^Topic shared has changed/)
+}
+
+async function emptyRefilledTopic(visitor: Visitor, kafka: Kafka): Promise<void> {
+  const dialog = visitor.page.getByRole('dialog')
+  await send(kafka, 'refilled', numbered(1, 10))
+  await visitor.open('/topics/refilled')
+  await choose(visitor, 'Delete all records')
+  await shows(dialog, /This deletes 10 records/)
+  await call(visitor, 'emptyTopic', { topic: 'refilled' })
+  await send(kafka, 'refilled', numbered(1, 3))
+  await visitor.button('Delete all records')
+  await dialog.waitFor({ state: 'detached' })
+  const { partitions } = await call(visitor, 'topic', { topic: 'refilled' })
+  assert.deepEqual([partitions[0].start, partitions[0].end], [10, 13])
+}
+
+async function repeatClone(visitor: Visitor, kafka: Kafka): Promise<void> {
+  const { page } = visitor
+  const dialog = page.getByRole('dialog')
+  const copying = /\/api\/copyRecords$/
+  await send(kafka, 'cloned', numbered(1, 10))
+  await visitor.open('/topics/cloned')
+  await choose(visitor, 'Clone topic')
+  await dialog.getByLabel('Also copy the records').check()
+  // The copy is complete, but the page does not learn of it.
+  await page.route(copying, (route) => route.fetch())
+  for (const [label, stop] of [
+    ['Create', () => visitor.button('Stop')],
+    ['Delete and clone again', () => page.keyboard.press('Escape')],
+  ] as const) {
+    await Promise.all([page.waitForRequest(copying), visitor.button(label)])
+    const end = async () =>
+      (await call(visitor, 'topic', { topic: 'cloned-copy' })).partitions[0].end
+    assert.equal(await poll(WAIT_MS, end, (offset) => offset === 10), 10)
+    await Promise.all([
+      page.waitForEvent('requestfailed', (one) => copying.test(one.url())),
+      stop(),
+    ])
+    await shows(dialog, /The clone is incomplete. Topic cloned-copy exists/)
+  }
+  await auditFully(page)
+  await page.unroute(copying)
+  await visitor.button('Delete and clone again')
+  await page.getByRole('heading', { name: 'cloned-copy' }).waitFor()
+  await page.getByText('10 records · 1 partition').waitFor()
+}
+
+async function pauseAtRecord(visitor: Visitor, kafka: Kafka): Promise<void> {
+  const { page } = visitor
+  await send(kafka, 'paused', [{ value: 'first' }])
+  await visitor.open('/topics/paused')
+  await page.getByRole('cell', { name: 'first' }).click()
+  await page.locator('button.live').click()
+  await page.goBack()
+  await page.waitForURL(/\/paused\?live=off$/)
 }
 
 async function importAgain(visitor: Visitor, kafka: Kafka): Promise<void> {

@@ -48,6 +48,7 @@ interface ConfirmProps {
   /** A consequence that the user may not expect. */
   readonly warning?: string | undefined
   readonly action: string
+  readonly isDisabled?: boolean
   /** The name that the user must type to confirm an irreversible action. */
   readonly name?: string
   /** The current version of what the action changes. `run` gets the one that the user saw first. */
@@ -64,7 +65,7 @@ export function Confirm(props: ConfirmProps) {
     await run(seen)
     onClose()
   })
-  const isReady = !isBusy && (name === undefined || typed === name)
+  const isReady = !isBusy && props.isDisabled !== true && (name === undefined || typed === name)
   return (
     <Dialog title={title} onClose={onClose}>
       <form

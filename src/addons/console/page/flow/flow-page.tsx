@@ -62,9 +62,7 @@ export function FlowPage({ query }: { readonly query: URLSearchParams }) {
         </div>
       )}
       {report?.notes.map((note) => (
-        <p key={note} class="notice">
-          {note}
-        </p>
+        <Note key={note} text={note} />
       ))}
       {graph && wholeGraph && <MapAndPanel {...{ graph, wholeGraph, query, zoom }} />}
       {report === undefined ? null : (
@@ -77,6 +75,23 @@ export function FlowPage({ query }: { readonly query: URLSearchParams }) {
       )}
     </section>
   )
+}
+
+/** On a phone, the notes leave little room for the map, so each can be closed. */
+function Note({ text }: { readonly text: string }) {
+  const [isOpen, setIsOpen] = useState(true)
+  return isOpen ? (
+    <p class="notice map-note">
+      {text}
+      <button
+        class="button plain icon"
+        aria-label="Close the note"
+        onClick={() => setIsOpen(false)}
+      >
+        ✕
+      </button>
+    </p>
+  ) : null
 }
 
 interface Props {

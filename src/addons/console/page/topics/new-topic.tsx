@@ -1,11 +1,12 @@
 // The dialog for creating a topic, either with the cluster's defaults or as a clone of another
 // topic.
-import { useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { Term } from '../../../ui/term.tsx'
 import type { Partitioner, TopicInfo } from '../../contract.ts'
+import { topicVersion } from '../../versions.ts'
 import { navigate, pathTo } from '../routing.ts'
 import { callApi, listen } from '../api-client.ts'
-import { Dialog, Failure, useAction } from '../components/dialog.tsx'
+import { type Action, Dialog, Failure, useAction } from '../components/dialog.tsx'
 import { HashField } from '../components/hash-field.tsx'
 import { plural } from '../format.ts'
 import { type SettingPair, SettingRows } from './setting-rows.tsx'
@@ -52,10 +53,25 @@ function initialForm(like: TopicInfo | undefined): Form {
   }
 }
 
+/** A clone that this dialog has created, and whose records are not all copied. */
+interface PartialClone {
+  readonly topic: string
+  readonly version: string
+  readonly copied: number
+}
+
+interface Attempt {
+  readonly signal: AbortSignal
+  /** The result of an earlier attempt under the same name, which is deleted first. */
+  readonly replaced: PartialClone | undefined
+  readonly setPartial: (partial: PartialClone | undefined) => void
+}
+
+/** Resolves early if the signal is aborted. */
 async function create(
   { name, partitions, replicas, policy, retention, others, withRecords, hash }: Form,
   like: TopicInfo | undefined,
-  copied: (count: number) => void,
+  { signal, replaced, setPartial }: Attempt,
 ): Promise<void> {
   const chosen = Object.entries({ 'cleanup.policy': policy, 'retention.ms': retention })
   const set = [
@@ -70,7 +86,13 @@ async function create(
   const partitioner =
     from === undefined
       ? undefined
-      : (hash ?? (await callApi('findKeyHash', { from, partitions: count })).hash)
+      : (hash ?? (await callApi('findKeyHash', { from, partitions: count }, signal)).hash)
+  if (replaced !== undefined) {
+    const exists = (await callApi('topics', {}, signal)).some((topic) => topic.name === name)
+    if (exists) await callApi('deleteTopic', { topic: name, seen: replaced.version })
+    setPartial(undefined)
+  }
+  if (signal.aborted) return
   await callApi('createTopic', {
     topic: name,
     partitions: count,
@@ -78,21 +100,23 @@ async function create(
     settings: Object.fromEntries(set),
   })
   if (from === undefined) return
+  const partial = { topic: name, version: topicVersion(await callApi('topic', { topic: name })) }
+  setPartial({ ...partial, copied: 0 })
   const request = { from, to: name, partitioner }
-  await listen('copyRecords', request, new AbortController().signal, (line) => copied(line.copied))
+  await listen('copyRecords', request, signal, ({ copied }) => setPartial({ ...partial, copied }))
 }
 
 export function NewTopicDialog({ like, onClose }: NewTopicProps) {
   const [form, setForm] = useState(() => initialForm(like))
-  const [copied, setCopied] = useState(0)
-  const { isBusy, error, start } = useAction(async () => {
-    await create(form, like, setCopied)
-    onClose()
-    navigate(pathTo('topics', form.name))
-  })
+  const creation = useCreation(form, like, onClose)
+  const { isBusy, error, start, stops, stopOrClose } = creation
   const set = (changes: Partial<Form>): void => setForm({ ...form, ...changes })
   return (
-    <Dialog title={like === undefined ? 'New topic' : `Clone ${like.name}`} onClose={onClose}>
+    <Dialog
+      key={stops}
+      title={like === undefined ? 'New topic' : `Clone ${like.name}`}
+      onClose={stopOrClose}
+    >
       <form
         onSubmit={(event) => {
           event.preventDefault()
@@ -129,17 +153,76 @@ export function NewTopicDialog({ like, onClose }: NewTopicProps) {
         <SettingRows rows={form.others} set={(others) => set({ others })} />
         {like === undefined ? null : <CopyFields {...{ like, form, isBusy, set }} />}
         <Failure error={error} />
-        <footer>
-          {copied > 0 ? <span class="faint">{plural(copied, 'record')} copied</span> : null}
-          <button type="button" class="button" onClick={onClose}>
-            Cancel
-          </button>
+        <Footer {...creation} />
+      </form>
+    </Dialog>
+  )
+}
+
+interface Creation extends Action<[]> {
+  readonly isCopying: boolean
+  readonly partial: PartialClone | undefined
+  readonly replaced: PartialClone | undefined
+  /** The number of copies that the user has stopped. */
+  readonly stops: number
+  readonly stopOrClose: () => void
+}
+
+function useCreation(form: Form, like: TopicInfo | undefined, onClose: () => void): Creation {
+  const [partial, setPartial] = useState<PartialClone>()
+  const running = useRef<AbortController>(undefined)
+  useEffect(() => () => running.current?.abort(), [])
+  const replaced = partial?.topic === form.name ? partial : undefined
+  const { isBusy, error, start } = useAction(async () => {
+    const { signal } = (running.current = new AbortController())
+    await create(form, like, { signal, replaced, setPartial }).catch((failure: unknown) => {
+      if (!signal.aborted) throw failure
+    })
+    if (signal.aborted) return
+    onClose()
+    navigate(pathTo('topics', form.name))
+  })
+  // A stopped copy leaves the dialog open, to say what exists. Escape has already closed the
+  // element, so a new key replaces it.
+  const [stops, setStops] = useState(0)
+  const isCopying = isBusy && form.withRecords && running.current?.signal.aborted !== true
+  const stopOrClose = (): void => {
+    running.current?.abort()
+    if (isCopying) setStops(stops + 1)
+    else onClose()
+  }
+  return { isBusy, error, start, isCopying, partial, replaced, stops, stopOrClose }
+}
+
+function Footer({ isBusy, isCopying, partial, replaced, stopOrClose }: Creation) {
+  return (
+    <>
+      {partial === undefined || isBusy ? null : <PartialNotice {...partial} />}
+      <footer>
+        {isCopying && partial !== undefined ? (
+          <span class="faint">{plural(partial.copied, 'record')} copied</span>
+        ) : null}
+        <button type="button" class="button" onClick={stopOrClose}>
+          {isCopying ? 'Stop' : partial === undefined ? 'Cancel' : 'Close'}
+        </button>
+        {replaced === undefined || isBusy ? (
           <button class="button main" disabled={isBusy}>
             {isBusy ? 'Creating…' : 'Create'}
           </button>
-        </footer>
-      </form>
-    </Dialog>
+        ) : (
+          <button class="button danger">Delete and clone again</button>
+        )}
+      </footer>
+    </>
+  )
+}
+
+function PartialNotice({ topic, copied }: PartialClone) {
+  return (
+    <p class="notice warn" role="status">
+      The clone is incomplete. Topic <a href={pathTo('topics', topic)}>{topic}</a> exists
+      {copied === 0 ? '' : `, with at least ${plural(copied, 'record')}`}.
+    </p>
   )
 }
 
@@ -161,6 +244,7 @@ function CopyFields({ like, form, isBusy, set }: CopyFieldsProps) {
         <input
           type="checkbox"
           checked={form.withRecords}
+          disabled={isBusy}
           onChange={() => set({ withRecords: !form.withRecords })}
         />
         Also copy the records (by key, if the partition count differs)

@@ -8,12 +8,13 @@ import { topicVersion } from '../../versions.ts'
 import { callApi } from '../api-client.ts'
 import { useCanChange } from '../cluster.ts'
 import { useDecoders } from '../records/decoder-dialog.tsx'
-import { Confirm, Dialog, Failure } from '../components/dialog.tsx'
+import { Confirm, Failure } from '../components/dialog.tsx'
 import { ExportDialog } from '../records/export-dialog.tsx'
 import { TopicClients } from '../flow/details.tsx'
 import { briefCount, count, plural, size } from '../format.ts'
 import { usePolled } from '../hooks.ts'
 import { ImportDialog } from '../produce/import-dialog.tsx'
+import { EmptyDialog } from './empty-dialog.tsx'
 import { LogView } from './log-view.tsx'
 import { Menu } from '../components/menu.tsx'
 import { NewTopicDialog } from './new-topic.tsx'
@@ -180,18 +181,7 @@ function TopicDialogs(props: TopicDialogsProps) {
     case 'clone':
       return facts === undefined ? null : <NewTopicDialog like={facts} onClose={done} />
     case 'empty':
-      if (facts?.policy === 'compact') return <CannotEmpty name={topic} onClose={done} />
-      return (
-        <Confirm
-          warning={lossWarning(topic)}
-          title={`Delete all records of ${topic}`}
-          text="This cannot be undone. The topic is kept, and its offsets are not reset."
-          action="Delete all records"
-          onClose={done}
-          version={version}
-          run={(seen) => callApi('emptyTopic', { topic, seen }).finally(reload)}
-        />
-      )
+      return <EmptyDialog topic={topic} version={version} onEmptied={reload} onClose={done} />
     case 'delete':
       return (
         <Confirm
@@ -209,19 +199,4 @@ function TopicDialogs(props: TopicDialogsProps) {
         />
       )
   }
-}
-
-function CannotEmpty({ name, onClose }: { readonly name: string; readonly onClose: () => void }) {
-  return (
-    <Dialog title={`Cannot delete the records of ${name}`} onClose={onClose}>
-      <p class="notice">
-        This topic is compacted, and Kafka deletes records on request only if{' '}
-        <code>cleanup.policy</code> includes <code>delete</code>. Change the topic’s{' '}
-        <a href={`${pathTo('topics', name, 'settings')}?q=cleanup.policy`} onClick={onClose}>
-          settings
-        </a>
-        , or produce a tombstone for each key.
-      </p>
-    </Dialog>
-  )
 }
