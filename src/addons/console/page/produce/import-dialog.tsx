@@ -83,11 +83,11 @@ export function ImportDialog({ topic: { name: topic, id }, onImported, onClose }
   })
   const isTried = triedTurn === choice.reloadCount
   const progress = found && last ? progressOf(last, found, partitions, isTried) : undefined
-  const isCopy = found?.isCopy === true || choice.partitioner !== undefined
+  const isCopy = found?.isCopy === true || needsHash || choice.partitioner !== undefined
   const hasRecords = partitions.some(({ start: first, end }) => first < end)
   return (
     <Dialog title={`Import into ${topic}`} onClose={onClose} isWide>
-      <ImportFields choice={choice} found={found} isBusy={isBusy} set={setChoice} />
+      <ImportFields {...{ choice, found, isCopy, isBusy }} set={setChoice} />
       {needsHash || (isCopy && choice.keepsPartitions !== false) ? (
         <HashField value={choice.partitioner} isBusy={isBusy} set={setHash} />
       ) : null}
@@ -190,14 +190,15 @@ function EarlierImportNotice({ written }: { readonly written: number }) {
 }
 
 interface ImportFieldsProps {
+  readonly isCopy: boolean
   readonly choice: Choice
   readonly found: FileSummary | undefined
   readonly isBusy: boolean
   readonly set: (choice: Choice) => void
 }
 
-function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
-  const { keepsPartitions = found?.isCopy ?? false } = choice
+function ImportFields({ choice, found, isCopy, isBusy, set }: ImportFieldsProps) {
+  const { keepsPartitions = isCopy } = choice
   const reloadCount = choice.reloadCount + 1
   return (
     <>
@@ -231,7 +232,9 @@ function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
           disabled={isBusy}
           onChange={() => set({ ...choice, keepsPartitions: !keepsPartitions })}
         />
-        Use the partitions in the file instead of partitioning by key
+        {isCopy
+          ? 'Keep the source’s partitioning (by key hash, if the partition count differs)'
+          : 'Use the partitions in the file instead of partitioning by key'}
       </label>
       {found?.notices.map((notice) => (
         <p key={notice} class="notice">
@@ -242,7 +245,7 @@ function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
   )
 }
 
-interface OldTimestampsProps extends Omit<ImportFieldsProps, 'found'> {
+interface OldTimestampsProps extends Omit<ImportFieldsProps, 'found' | 'isCopy'> {
   readonly topic: string
   readonly found: FileSummary
 }
