@@ -233,7 +233,7 @@ function ImportFields({ choice, found, isCopy, isBusy, set }: ImportFieldsProps)
           onChange={() => set({ ...choice, keepsPartitions: !keepsPartitions })}
         />
         {isCopy
-          ? 'Keep the source’s partitioning (by key hash, if the partition count differs)'
+          ? 'Keep the source’s partitioning (by key, if the partition count differs)'
           : 'Use the partitions in the file instead of partitioning by key'}
       </label>
       {found?.notices.map((notice) => (
