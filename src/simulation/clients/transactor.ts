@@ -44,6 +44,11 @@ export interface TransactorOptions {
   /** Builds the batch for a value. By default its record has no key. */
   readonly batchOf?: (value: string, fields: BatchFields) => Buffer
   readonly note: (line: string) => void
+  /**
+   * Called if a node rejects a write as out of order. The producer sends one batch at a time, so
+   * only a former leader may do that. It is fatal for librdkafka.
+   */
+  readonly onOutOfOrder?: (node: number, partition: number) => void
 }
 
 /** The highest API versions for each version of the transaction protocol. */
@@ -240,6 +245,8 @@ export class SimulatedTransactor {
       const response = node < 0 ? undefined : await this.#client.request(node, query)
       const errorCode = response === undefined ? undefined : query.errorOf(response)
       if (errorCode === errors.NONE) return response
+      if (errorCode === errors.OUT_OF_ORDER_SEQUENCE_NUMBER && typeof to !== 'number')
+        this.#options.onOutOfOrder?.(node, to.partition)
       await new Promise<void>((resolve) => this.#client.later(resolve))
       if (errorCode !== undefined && NON_RETRIABLE_ERRORS.has(errorCode)) return undefined
       if (typeof to === 'number') this.#coordinators.delete(to)

@@ -180,6 +180,13 @@ const absentCoordinators: readonly Rule[] = [
     ...byShortRuns,
   },
   {
+    name: 'a failed verification does not outlive the leadership',
+    file: 'src/broker/handlers/transactions/verifications.ts',
+    text: 'known.leaderTerm === leaderTerm',
+    broken: 'true',
+    ...byShortRuns,
+  },
+  {
     name: 'the lock on a share record expires after its acknowledgement is rejected',
     file: SHARE_LEADER,
     text: 'else this.#setExpiryTimer(this.#records!.nextExpiry())',

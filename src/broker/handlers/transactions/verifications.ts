@@ -22,11 +22,12 @@ export interface Check extends Verification {
 
 /**
  * Groups all verifications of one producer in one partition, until the producer or a marker writes
- * to it.
+ * to it, or the leadership moves. Another leader may accept the batch that failed here.
  */
 interface VerificationGuard {
   readonly key: string
   readonly partition: Partition
+  readonly leaderTerm: number
   readonly waiting: Set<WaitingWrite>
   /** The verification with the highest epoch. All writes with that epoch share it. */
   newest: (Check & { lowestSequence: number }) | undefined
@@ -105,8 +106,15 @@ export class Verifications {
   #guardOf(partition: Partition, producerId: number): VerificationGuard {
     const key = keyOf(partition, producerId)
     const known = this.#guards.get(key)
-    if (known?.partition === partition) return known
-    const guard = { key, partition, waiting: new Set<WaitingWrite>(), newest: undefined }
+    const { leaderTerm } = partition
+    if (known?.partition === partition && known.leaderTerm === leaderTerm) return known
+    const guard = {
+      key,
+      partition,
+      leaderTerm,
+      waiting: new Set<WaitingWrite>(),
+      newest: undefined,
+    }
     this.#guards.set(key, guard)
     return guard
   }
