@@ -34,7 +34,9 @@ export interface ClientOptions {
   readonly clientId?: string
   /** How long to wait for a response, in milliseconds (request.timeout.ms). Default: 30,000. */
   readonly requestTimeoutMs?: number | undefined
-  /** For a service that retries and reports outages itself: `sendToLeaders` then fails early. */
+  /** How long admin requests are retried, in milliseconds. Default: the request timeout. */
+  readonly patienceMs?: number
+  /** For a service that retries and reports outages itself: a lost connection is not retried. */
   readonly hasOwnRetries?: boolean
   /** Called once if a request has been retried for several seconds. */
   readonly onOutage?: ((error: Error) => void) | undefined
@@ -111,6 +113,7 @@ export async function connectClient(options: ClientOptions): Promise<Client> {
 export class Client {
   readonly clock: Clock
   readonly requestTimeoutMs: number
+  readonly patienceMs: number
   readonly hasOwnRetries: boolean
   /** The monotonic time of the latest Metadata request that failed. */
   metadataFailedAt = -Infinity
@@ -136,6 +139,7 @@ export class Client {
     this.#options = options
     this.clock = options.clock
     this.requestTimeoutMs = options.requestTimeoutMs ?? 30_000
+    this.patienceMs = options.patienceMs ?? this.requestTimeoutMs
     this.hasOwnRetries = options.hasOwnRetries ?? false
     this.#deadlines = new Deadlines(options.clock)
   }
@@ -237,7 +241,7 @@ export class Client {
   async link(to: SendOptions['to'] = 'any'): Promise<Link> {
     if (to === 'any') return this.bootstrap()
     if (!this.#cache.brokers.has(to === 'controller' ? this.#cache.controllerId : to))
-      await this.#findNodes()
+      await this.findNodes()
     const nodeId = to === 'controller' ? this.#cache.controllerId : to
     const address = this.#cache.brokers.get(nodeId)
     if (address === undefined) {
@@ -300,7 +304,8 @@ export class Client {
     return (await this.bootstrap()).range(Metadata) === undefined
   }
 
-  async #findNodes(): Promise<void> {
+  /** Looks up the nodes and the active controller again. */
+  async findNodes(): Promise<void> {
     if (!(await this.isControllerBootstrap())) {
       await this.metadata([])
       return
@@ -360,7 +365,7 @@ export class Client {
       response = await this.send(Metadata, { topics: named, allowAutoTopicCreation })
       // Until a restarted broker in ZooKeeper mode has heard from the controller, it knows nothing.
       if (response.brokers.length === 0 && response.topics.every((one) => one.errorCode !== 0)) {
-        throw new KafkaError(errors.BROKER_NOT_AVAILABLE, 'The broker is not ready yet', true)
+        throw new KafkaError(errors.BROKER_NOT_AVAILABLE, 'The broker is not ready yet')
       }
     } catch (error) {
       this.metadataFailedAt = this.clock.monotonic()

@@ -4,6 +4,7 @@
 import { errorFacts, errorName, errors } from '../../protocol/errors.ts'
 import { PeerError } from '../net/peer.ts'
 import { LoginRejected, LoginInterrupted } from '../net/session.ts'
+import { isTemporary } from './temporary-errors.ts'
 
 export { asError } from '../../base/built-in-types.ts'
 
@@ -15,11 +16,12 @@ export class KafkaError extends Error {
   readonly errorCode: number
   readonly isRetriable: boolean
 
-  constructor(errorCode: number, what: string, isRetriable = errorFacts(errorCode)?.retriable) {
+  constructor(errorCode: number, what: string, isRetriable?: boolean) {
     super(`${what}: ${errorName(errorCode)}`)
     this.code = errorName(errorCode)
     this.errorCode = errorCode
-    this.isRetriable = isRetriable ?? false
+    this.isRetriable =
+      isRetriable ?? (isTemporary(errorCode) || errorFacts(errorCode)?.retriable === true)
   }
 }
 

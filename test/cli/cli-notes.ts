@@ -36,7 +36,7 @@ export const NOTES: Readonly<Record<string, readonly string[]>> = {
     'A closed pipe can end the command before it leaves its group, which delays the next run by up to 45 seconds. `--follow` may notice a closed pipe only at the next record, except on Linux with the `tail` of GNU or a recent uutils.',
   ],
   groups: [
-    "A partition without a committed offset shows `-`, adds no lag, and is skipped by `--shift-by`. Deleted records add no lag. A total such as `12+` lacks a partition that has no leader. The lag of a share group is the broker's count of unprocessed records.",
+    "A partition without a committed offset shows `-`, adds no lag, and is skipped by `--shift-by`. Deleted records add no lag. A total such as `12+` lacks a partition that has no leader, and is `null` with `--json`. The lag of a share group is the broker's count of unprocessed records.",
     'A reset checks all named groups before it changes any. With `--topic`, it also creates a group that does not exist. An offset outside the partition becomes the nearest valid offset.',
     'A share group is shifted from its stored start offset. If that lies before finished records, the command warns and suggests a value for `--to-offset`.',
     'Without `--topic`, a reset of a streams application covers only its input topics. With the classic protocol, repartition topics are recognized by their names. No reset clears the state of the application.',

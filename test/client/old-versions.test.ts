@@ -5,7 +5,7 @@ import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { createTopics } from '../../src/client/admin/topics.ts'
 import { committedOffsets, consume, Consumer, describeGroup } from '../../src/client/index.ts'
-import { Link, Producer } from '../../src/client/index.ts'
+import { LAST_STABLE, Link, listOffsets, Producer } from '../../src/client/index.ts'
 import { Peer } from '../../src/net/peer.ts'
 import { send, startHarness } from './cluster-harness.ts'
 
@@ -67,6 +67,14 @@ test.each(['2.8', '1.0'] as const)(
     expect(exceeding).toEqual([])
   },
 )
+
+test('a broker without isolation levels has no transactions, so its whole log is stable', async () => {
+  const { create, write, newClient, pass } = await startHarness()
+  await create('t', 1)
+  await write('t', 'ab')
+  advertise({ 2: 1 })
+  expect(await pass(listOffsets(newClient(), 't', [0], LAST_STABLE))).toEqual(new Map([[0, 2]]))
+})
 
 test('an operation that the broker is too old for fails with the required Kafka version', async () => {
   const { newClient, pass } = await startHarness()

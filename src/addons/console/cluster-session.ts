@@ -14,6 +14,9 @@ import { ImportUploads } from './import-uploads.ts'
 import { Schemas } from './schemas.ts'
 import type { SearchTask } from './search.ts'
 
+/** Long enough for a leader change. A page then shows a value as unknown, and asks again. */
+const PATIENCE_MS = 1500
+
 /**
  * Runs a search without blocking other requests, and yields its progress until it finishes or the
  * signal is aborted.
@@ -118,6 +121,7 @@ export class ClusterSession {
       bootstrap,
       clientId: CONSOLE_CLIENT_ID,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
+      patienceMs: PATIENCE_MS,
       setupTimeoutMs: REQUEST_TIMEOUT_MS / 3,
     })
   }

@@ -244,7 +244,7 @@ export interface TopicStatsResponse {
   readonly at: number
   /**
    * The number of offsets between log start and log end, including transaction markers and gaps
-   * left by compaction.
+   * left by compaction. Null if any partition is unknown.
    */
   readonly records: readonly (number | null)[]
   /** The sum of the partitions' high watermarks, or null if any of them is unknown. */

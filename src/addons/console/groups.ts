@@ -18,6 +18,7 @@ import { lagsIn, logsOf, totalOf } from './group-lag.ts'
 import { toMemberInfo } from './group-members.ts'
 import { coordinatorsDown, partitionsByLeader } from './leaders.ts'
 import { ConsoleError } from './errors.ts'
+import { errors } from '../../../protocol/errors.ts'
 
 /** A group, with the node ID of its coordinator. */
 export interface ListedGroup extends GroupEntry {
@@ -95,7 +96,8 @@ export async function getGroupStats(
   ])
   const found = groups.map(({ group }) => {
     const own: GroupPositions = places.get(group) ?? new Map()
-    const members = described.get(group)?.members
+    const about = described.get(group)
+    const members = about?.errorCode === errors.NONE ? about.members : undefined
     return { group, own, members: members?.length ?? null, topics: topicsOf(own, members) }
   })
   const logs = await logsOf(

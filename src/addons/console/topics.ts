@@ -40,6 +40,7 @@ import { liveMetadata, readablePartitions, noLeaderError } from './leaders.ts'
 import { ConsoleError, kafkaFailure, requireSeen } from './errors.ts'
 import { topicVersion } from './versions.ts'
 import { isInternalTopic } from './own-topics.ts'
+import { requireWhole } from '../../client/admin/retries.ts'
 
 export async function listTopics(session: ClusterSession): Promise<TopicEntry[]> {
   const client = await session.client()
@@ -72,18 +73,18 @@ export async function getTopicStats(
     policiesOf(client, names),
   ])
   const counts = new Map(topics.map(({ name, partitions }) => [name, partitions.length]))
+  const totalOf = (values: ReadonlyMap<string, ReadonlyMap<number, number>>, name: string) =>
+    values.get(name)?.size === counts.get(name) ? sumOf(values.get(name)) : null
   const records = names.map((name) => {
-    const start = sumOf(starts.get(name))
-    const end = sumOf(ends.get(name))
+    const start = totalOf(starts, name)
+    const end = totalOf(ends, name)
     return start === null || end === null ? null : end - start
   })
   return {
     at: session.options.clock.monotonic(),
     records,
-    ends: names.map((name) => {
-      return ends.get(name)?.size === counts.get(name) ? sumOf(ends.get(name)) : null
-    }),
-    bytes: names.map((name) => sumOf(sizes.get(name))),
+    ends: names.map((name) => totalOf(ends, name)),
+    bytes: names.map((name) => totalOf(sizes, name)),
     policies: names.map((name) => policies.get(name) ?? null),
   }
 }
@@ -136,7 +137,7 @@ export async function describeTopic(
     sizesOf(client, topics),
     describeTopicConfigs(client, [name]),
   ])
-  const configs = described[0]?.configs ?? []
+  const configs = requireWhole(described, `Topic ${name}`)[0]?.configs ?? []
   const set = configs.filter(({ configSource }) => configSource === CONFIG_SOURCE.topic)
   return {
     name,
@@ -152,7 +153,8 @@ export async function describeTopic(
         start: starts.get(name)?.get(partition.partitionIndex) ?? 0,
         lastStable: stable.get(name)?.get(partition.partitionIndex) ?? 0,
         end: ends.get(name)?.get(partition.partitionIndex) ?? 0,
-        ...([starts, ends].some((all) => !all.get(name)?.has(partition.partitionIndex)) && UNKNOWN),
+        ...([starts, stable, ends].some((all) => !all.get(name)?.has(partition.partitionIndex)) &&
+          UNKNOWN),
         bytes: sizes.get(name)?.get(partition.partitionIndex) ?? null,
       }))
       .toSorted((one, other) => one.partition - other.partition),

@@ -3,6 +3,7 @@
 import { errors } from '../../../protocol/errors.ts'
 import {
   abortTransaction,
+  describeTransaction,
   listTransactions,
   transactionStarts,
 } from '../../client/admin/transactions.ts'
@@ -11,6 +12,7 @@ import type { ClusterSession } from './cluster-session.ts'
 import type { RecordRow, TransactionInfo, Seen } from './contract.ts'
 import { ConsoleError, kafkaFailure, requireSeen } from './errors.ts'
 import { transactionVersion } from './versions.ts'
+import { formatTopicPartition } from '../../client/topic-partition.ts'
 
 export async function openTransactions(session: ClusterSession): Promise<TransactionInfo[]> {
   const client = await session.client()
@@ -28,7 +30,9 @@ export async function openTransactions(session: ClusterSession): Promise<Transac
       timeoutMs: transaction.transactionTimeoutMs,
       places: transaction.topics.flatMap(({ topic, partitions }) =>
         partitions.map((partition) => {
-          const startOffset = starts.get(`${topic} ${partition} ${transaction.producerId}`) ?? null
+          const startOffset =
+            starts.get(formatTopicPartition({ topic, partition }))?.get(transaction.producerId) ??
+            null
           return { topic, partition, startOffset }
         }),
       ),
@@ -46,7 +50,9 @@ export async function withOutcomes(
   if (partitions.length === 0) return rows
   const starts = await transactionStarts(client, [{ topic, partitions }])
   return rows.map((row) => {
-    const start = starts.get(`${topic} ${row.partition} ${row.producerId}`) ?? Infinity
+    const known = starts.get(formatTopicPartition({ topic, partition: row.partition }))
+    if (known === undefined) return row
+    const start = known.get(row.producerId ?? -1) ?? Infinity
     const isWaiting = row.transaction === 'open' && start > row.offset
     return isWaiting ? { ...row, transaction: 'waiting' } : row
   })
@@ -57,8 +63,7 @@ export async function abortOpenTransaction(
   { transactionalId, seen }: { readonly transactionalId: string } & Seen,
 ): Promise<void> {
   const client = await session.client()
-  const open = await listTransactions(client, 'open', 'partial')
-  const found = open.find((each) => each.transactionalId === transactionalId)
+  const found = await describeTransaction(client, transactionalId)
   if (found?.transactionState !== 'Ongoing') {
     throw new ConsoleError(`Transactional ID ${transactionalId} no longer has an open transaction.`)
   }

@@ -7,6 +7,7 @@ import { RestError, type RestRequest, type ServedResponse } from '../../net/rest
 import type { Instances } from './instances.ts'
 import type { ParsingMemory } from './parsing-memory.ts'
 import type { Session } from './sessions.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export const V2_TYPE = 'application/vnd.kafka.v2+json'
 /** The size limit of a request body, and of one record in a streaming request. */
@@ -44,7 +45,7 @@ export type PartitionMetadata = TopicMetadata['partitions'][number]
  */
 export async function findTopic(client: Client, name: string): Promise<TopicMetadata | undefined> {
   if (!isTopicName(name)) return undefined
-  const topic = (await client.metadata([name])).topics[0]
+  const topic = (await fetchMetadata(client, [name])).topics[0]
   if (topic === undefined || topic.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return undefined
   if (topic.errorCode !== errors.NONE) throw new KafkaError(topic.errorCode, `topic ${name}`)
   const partitions = topic.partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex)

@@ -2,6 +2,7 @@
 import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import type { Client } from '../../client/client.ts'
 import { describeConfigs } from '../../client/admin/configs.ts'
+import { requireWhole } from '../../client/admin/retries.ts'
 
 /**
  * Returns one broker's values of `keys` (null: all keys). The map is empty if this client
@@ -18,7 +19,12 @@ export async function brokerConfigOf(
   const results = await client.retry(describe, {
     isRetriable: (error) => client.isTransient(error),
   })
-  return new Map(results[0]?.configs.map(({ name, value }) => [name, value]))
+  return new Map(
+    requireWhole(results, 'Failed to describe the broker')[0]?.configs.map(({ name, value }) => [
+      name,
+      value,
+    ]),
+  )
 }
 
 /**

@@ -15,6 +15,7 @@ import { schemaKeyOf } from '../registry/serde/wire.ts'
 import { splitByPartition } from './partitioning.ts'
 import type { Seed, SeedOffsets, SeedRecord, SeedTopic } from './seed.ts'
 import { endOffsetsOf } from './topic-writer.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 type Offsets = ReadonlyMap<number, number>
 
@@ -40,7 +41,9 @@ export async function placeCopiesIn(client: Client, seed: Seed): Promise<Seed> {
   const names = seed.topics.filter(hasCopies).map(({ name }) => name)
   if (names.length === 0) return seed
   const requests = new TopicRequests(client)
-  const found = (await client.metadata(names)).topics.filter((one) => one.errorCode === errors.NONE)
+  const found = (await fetchMetadata(client, names)).topics.filter(
+    (one) => one.errorCode === errors.NONE,
+  )
   const describe = async (name: string): Promise<[string, ExistingTopic]> => {
     const { ends } = await endOffsetsOf(requests, name)
     return [name, { partitions: ends.length, isUsed: ends.some((end) => end > 0) }]

@@ -27,6 +27,7 @@ import { checkSize, warnOfKeyless } from './export-omissions.ts'
 import { SchemaExport } from './export-schemas.ts'
 import { MARKER_GROUP } from './markers.ts'
 import { MANIFEST } from './seed.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export interface ExportOptions {
   /** The names of the topics to export. */
@@ -62,7 +63,7 @@ export async function exportSeed(client: Client, options: ExportOptions): Promis
   const schemas = options.registry && (await SchemaExport.open(options.registry, options.warn))
   // Read the offsets before the records, so that no offset is after the end of the export.
   const committed = await groupOffsetsOf(client, options.warn)
-  const { clusterId: cluster } = await client.metadata([])
+  const { clusterId: cluster } = await fetchMetadata(client, [])
   const topics = new Map<string, object>()
   const groups = new Map<string, { readonly offsets: Map<string, Map<number, number>> }>()
   const withoutSubject: (readonly [topic: string, part: 'key' | 'value'])[] = []

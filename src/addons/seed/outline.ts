@@ -13,6 +13,7 @@ import { Markers } from './markers.ts'
 import { outlineOf } from './partitioning.ts'
 import type { RecordOutline, Seed, SeedTopic } from './seed.ts'
 import { endOffsetsOf, originOfRecords } from './topic-writer.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 /** It is plain JSON. */
 export interface SeedOutline {
@@ -154,6 +155,6 @@ function withOutline(topic: SeedTopic, stored: TopicOutline | undefined): SeedTo
 }
 
 async function partitionCounts(client: Client): Promise<Map<string, number>> {
-  const { topics } = await client.metadata(null)
+  const { topics } = await fetchMetadata(client, null)
   return new Map(topics.map(({ name, partitions }) => [name!, partitions.length]))
 }

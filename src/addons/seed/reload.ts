@@ -13,6 +13,7 @@ import { createTopics, deleteTopics } from '../../client/admin/topics.ts'
 import { PeerError } from '../../net/peer.ts'
 import type { SeedTopic } from './seed.ts'
 import { type CreateOptions, createTopic } from './topics.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 const CHECK_SUFFIX = '-reload-check'
 const MAX_NAME_LENGTH = 249
@@ -121,7 +122,7 @@ export async function waitForTopics(
       throw error
     }
   }
-  for (const { nodeId } of (await client.metadata([])).brokers) {
+  for (const { nodeId } of (await fetchMetadata(client, [])).brokers) {
     while (!(await isCurrent(nodeId))) if (!(await backoff.wait())) break
   }
   for (const name of names) client.invalidateTopic(name)

@@ -8,6 +8,7 @@ import { StartFailure } from '../../../base/start-failure.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { forEachTopic } from './each-topic.ts'
 import { NO_TIME_LIMIT, type SeedTopic } from './seed.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 /**
  * These keys would reject or replace the seed's timestamps, so they are set after its records.
@@ -35,7 +36,7 @@ export async function createMissingTopics(
   const created = new Set<string>()
   if (topics.length === 0) return created
   // Asking for a missing topic by name would count as an error in the broker's metrics.
-  const metadata = await client.metadata(null)
+  const metadata = await fetchMetadata(client, null)
   const existing = new Map(metadata.topics.map((each) => [each.name, each.partitions.length]))
   const deadline = client.clock.monotonic() + (options.expectsBrokers ? client.requestTimeoutMs : 0)
   const requests = new TopicRequests(client)

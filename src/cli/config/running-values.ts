@@ -8,6 +8,7 @@ import { withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { expecting } from '../shared/default-cluster.ts'
 import type { ProjectBroker } from '../shared/project-broker.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 /** Returns undefined if the broker cannot be asked, for example because it requires credentials. */
 export async function runningValues(
@@ -15,7 +16,7 @@ export async function runningValues(
   broker: ProjectBroker,
 ): Promise<DescribedConfigs['configs'] | undefined> {
   const ask = async (client: Client) => {
-    const [first] = (await client.metadata([])).brokers
+    const [first] = (await fetchMetadata(client, [])).brokers
     const [described] = await describeConfigs(client, RESOURCE_BROKER, [String(first?.nodeId)])
     const errorCode = described?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'the configuration')

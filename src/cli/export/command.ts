@@ -21,6 +21,7 @@ import { shellWord, withProgramName } from '../shared/hints.ts'
 import { registryOptions } from '../shared/registry-options.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
 import { StagingFolder } from './staging-folder.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export const exportDeclaration = {
   name: 'export',
@@ -169,7 +170,7 @@ async function selectTopics(
   // Topic names cannot contain commas, so a comma separates patterns.
   const topic = options.topic.flatMap(splitList)
   const exclude = options.exclude.flatMap(splitList)
-  const { topics } = await client.metadata(null)
+  const { topics } = await fetchMetadata(client, null)
   const all = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name!)
   // Topics such as _schemas belong to tools, so only a pattern that starts with _ selects them.
   const matches = (pattern: string): string[] => {

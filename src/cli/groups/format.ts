@@ -4,6 +4,7 @@ import { wrapText } from '../../../base/wrap.ts'
 import { table } from '../shared/table.ts'
 import type { GroupReport } from './report.ts'
 import type { ResetReport } from './reset.ts'
+import { totalLag } from '../../client/admin/lag.ts'
 
 type Cell = string | number | null
 
@@ -68,9 +69,11 @@ export function formatReset(
 
 /** A plus marks a sum that lacks a partition whose end offset is unknown. */
 function lagText({ lag, partitions }: Pick<GroupReport, 'lag' | 'partitions'>): string {
-  if (lag === null) return '-'
-  const isPartial = partitions.some((row) => row.offset !== null && row.endOffset === null)
-  return isPartial ? `${lag}+` : String(lag)
+  const known = totalLag(partitions.map((row) => row.lag))
+  if (known === null) return '-'
+  const isPartial =
+    lag === null || partitions.some((row) => row.offset !== null && row.endOffset === null)
+  return isPartial ? `${known}+` : String(known)
 }
 
 /** Joins blocks of lines with a blank line between them. */

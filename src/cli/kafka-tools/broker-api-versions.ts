@@ -5,6 +5,7 @@ import type { Link } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { ToolDeclaration, ToolOptions } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export const brokerApiVersionsTool = {
   name: 'kafka-broker-api-versions',
@@ -27,7 +28,7 @@ export async function brokerApiVersions(
 ): Promise<number> {
   const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
   return withToolClient(context, { servers, timeoutMs: TIMEOUT_MS }, async (client) => {
-    const { brokers } = await client.metadata([])
+    const { brokers } = await fetchMetadata(client, [])
     // As in Apache Kafka's tool, a broker that cannot be reached is not a failure.
     const texts = brokers.map(async ({ nodeId, host, port, rack }) => {
       const place = `${host}:${port} (id: ${nodeId} rack: ${rack ?? 'null'} isFenced: false)`

@@ -28,6 +28,7 @@ import { listGroups } from '../../client/admin/groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { onlyAction, withToolClient } from './tool-client.ts'
 import { isZooKeeperOption } from './zookeeper-option.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export const configsTool = {
   name: 'kafka-configs',
@@ -209,7 +210,7 @@ async function describe(
   const type = entity.type as ResourceType
   const names = entity.name === undefined ? await namesOf(client, type) : [entity.name]
   if (type === 'topics' && entity.name !== undefined) {
-    const { topics } = await client.metadata([entity.name])
+    const { topics } = await fetchMetadata(client, [entity.name])
     if (topics[0]!.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) {
       print(`The topic '${entity.name}' doesn't exist and doesn't have dynamic config.\n`)
       return
@@ -261,13 +262,13 @@ function checkEntityName(type: EntityType, name: string): void {
 
 async function namesOf(client: Client, type: ResourceType): Promise<string[]> {
   if (type === 'topics') {
-    const { topics } = await client.metadata(null)
+    const { topics } = await fetchMetadata(client, null)
     return inHashMapOrder(
       topics.map(({ name }) => name!),
       stringHash,
     )
   }
-  const { brokers } = await client.metadata([])
+  const { brokers } = await fetchMetadata(client, [])
   const ids = brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b)
   if (type === 'brokers') return [...ids.map(String), '']
   if (type === 'broker-loggers') return ids.map(String)

@@ -9,6 +9,7 @@ import { javaError } from './java-error.ts'
 import { partitionsOf } from './json-file.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export const deleteRecordsTool = {
   name: 'kafka-delete-records',
@@ -58,7 +59,7 @@ async function deleteAtLeaders(
   client: Client,
   wanted: readonly Deletion[],
 ): Promise<Map<Deletion, string>> {
-  const { topics } = await client.metadata([...new Set(wanted.map(({ topic }) => topic))])
+  const { topics } = await fetchMetadata(client, [...new Set(wanted.map(({ topic }) => topic))])
   const leaders = new Map<string, number>()
   for (const { name, partitions } of topics) {
     for (const { partitionIndex: partition, leaderId } of partitions)

@@ -14,6 +14,7 @@ import {
 import type { CommandContext } from '../shared/context.ts'
 import { groupProgress, offsetLag, type PartitionProgress } from '../../client/admin/lag.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export type GroupView = 'offsets' | 'members' | 'state'
 type Group = Awaited<ReturnType<typeof describeConsumerGroup>>
@@ -161,7 +162,7 @@ function assignmentText(assigned: readonly TopicPartitions[]): string {
 }
 
 async function stateText(client: Client, group: Group, isVerbose: boolean): Promise<string> {
-  const { brokers } = await client.metadata([])
+  const { brokers } = await fetchMetadata(client, [])
   const { host, port } = brokers.find(({ nodeId }) => nodeId === group.coordinator)!
   const epochs = [group.epoch, group.assignmentEpoch].map((epoch) => String(epoch ?? EMPTY_CELL))
   const row = [

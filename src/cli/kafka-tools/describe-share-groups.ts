@@ -12,6 +12,7 @@ import { describeTypedGroup } from '../../client/admin/describe-groups.ts'
 import { describeShareGroupOffsets } from '../../client/admin/share-offsets.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 import type { ToolOptions } from './options.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 /**
  * Prints the selected view of each group. If any group cannot be described, it prints nothing and
@@ -100,7 +101,7 @@ async function stateText(
   isVerbose: boolean,
 ): Promise<string> {
   const id = await coordinatorOf(client, group.groupId)
-  const { brokers } = await client.metadata([])
+  const { brokers } = await fetchMetadata(client, [])
   const { host, port } = brokers.find(({ nodeId }) => nodeId === id)!
   const epochs = isVerbose ? [String(group.epoch), String(group.assignmentEpoch)] : []
   const count = String(group.members.length)

@@ -2,11 +2,13 @@
 // the group state, in the same tables as Apache Kafka's tool.
 import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
 import { describeStreamsGroup, type StreamsGroup } from '../../client/admin/describe-groups.ts'
-import { logBounds, offsetLag } from '../../client/admin/lag.ts'
+import { offsetLag } from '../../client/admin/lag.ts'
 import { groupPositions } from '../../client/admin/positions.ts'
 import { type Client, coordinatorOf } from '../../client/index.ts'
 import { column, autoWidthColumn, tableText, maxTextWidth } from './columns.ts'
 import { checked } from './java-error.ts'
+import { allOffsets, EARLIEST, LATEST } from '../../client/admin/topic-offsets.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 /** Describes one streams group. Rejects if the coordinator returns an error. */
 export async function describeStreams(client: Client, groupId: string): Promise<StreamsGroup> {
@@ -36,7 +38,7 @@ export async function describeStreamsText(
 async function stateText(client: Client, group: StreamsGroup, isVerbose: boolean): Promise<string> {
   const { groupId, groupState, groupEpoch, assignmentEpoch, members } = group
   const id = await coordinatorOf(client, groupId)
-  const { brokers } = await client.metadata([])
+  const { brokers } = await fetchMetadata(client, [])
   const { host, port } = brokers.find(({ nodeId }) => nodeId === id)!
   const coordinator = `${host}:${port} (${id})`
   const columns = [
@@ -124,7 +126,8 @@ async function offsetsText(
   const committed = await groupPositions(client, { group: groupId, type: 'streams' })
   const read = partitionsReadBy(group)
   const topics = await Promise.all([...read.keys()].map((topic) => client.topic(topic)))
-  const { starts, ends } = await logBounds(client, topics)
+  const starts = await allOffsets(client, topics, EARLIEST)
+  const ends = await allOffsets(client, topics, LATEST)
   const rows = [...read].flatMap(([topic, partitions]) =>
     Array.from(partitions, (partition) => {
       const place = committed.get(topic)?.get(partition)

@@ -29,6 +29,7 @@ import {
   ToolError,
 } from './options.ts'
 import { withToolClient } from './tool-client.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export const featuresTool = {
   name: 'kafka-features',
@@ -137,7 +138,7 @@ function nameAndLevel(text: string): readonly [feature: string, level: number] {
 async function describe(client: Client, options: ToolOptions): Promise<string> {
   const nodeId = nodeIdOf(options)
   if (nodeId !== undefined) {
-    const { brokers } = await client.metadata([])
+    const { brokers } = await fetchMetadata(client, [])
     const isKnown = brokers.some((broker) => broker.nodeId === nodeId)
     if (!isKnown) throw new ToolError(`Broker ${nodeId} is not in the cluster.`)
   }

@@ -8,6 +8,7 @@ import type { CommandContext } from '../shared/context.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
 import { includeList } from './topics.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export const getOffsetsTool = {
   name: 'kafka-get-offsets',
@@ -40,7 +41,7 @@ export async function getOffsets(context: CommandContext, options: ToolOptions):
   const time = timeOf(options.one('time') ?? 'latest')
   const isWanted = filterOf(options)
   return withToolClient(context, servers, async (client) => {
-    const { topics } = await client.metadata(null)
+    const { topics } = await fetchMetadata(client, null)
     const selected = topics
       .filter(({ isInternal }) => !(options.has('exclude-internal-topics') && isInternal))
       .map((topic) => {

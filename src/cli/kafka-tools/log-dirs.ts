@@ -7,6 +7,7 @@ import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
 import { describeLogDirs } from '../../client/admin/log-dirs.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { withToolClient } from './tool-client.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export const logDirsTool = {
   name: 'kafka-log-dirs',
@@ -25,7 +26,7 @@ export async function logDirs(context: CommandContext, options: ToolOptions): Pr
   if (!options.has('describe')) throw new ToolFailure('Missing required argument "[describe]"')
   const topics = splitList(options.one('topic-list'))
   return withToolClient(context, servers, async (client) => {
-    const { brokers } = await client.metadata([])
+    const { brokers } = await fetchMetadata(client, [])
     const known = brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b)
     const wanted = splitList(options.one('broker-list'))?.map(Number) ?? known
     const missing = wanted.filter((id) => !known.includes(id))

@@ -18,6 +18,7 @@ import { entriesOf, partitionsOf } from './json-file.ts'
 import { startMoves, type DirectoryMove, describeReplicaDirs, statesOf } from './log-dir-moves.ts'
 import { type ToolDeclaration, type ToolOptions, ToolError } from './options.ts'
 import { onlyAction, rejectCombination, requireOptions, withToolClient } from './tool-client.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export const reassignPartitionsTool = {
   name: 'kafka-reassign-partitions',
@@ -172,7 +173,7 @@ async function currentAssignments(
   client: Client,
   wanted: readonly string[],
 ): Promise<Map<string, Move>> {
-  const { topics } = await client.metadata([...new Set(wanted)])
+  const { topics } = await fetchMetadata(client, [...new Set(wanted)])
   const missing = topics.find(({ errorCode }) => errorCode !== errors.NONE)
   if (missing !== undefined) {
     throw new ToolError(
@@ -212,7 +213,7 @@ async function generate({ client, context, options }: Call): Promise<void> {
   const entries = entriesOf(context, options.one('topics-to-move-json-file')!, 'topics')
   const wanted = entries.map(({ topic }) => topic as string)
   const ids = options.one('broker-list')!.split(',').map(Number)
-  const { brokers } = await client.metadata([])
+  const { brokers } = await fetchMetadata(client, [])
   const known = new Map(brokers.map(({ nodeId, rack }) => [nodeId, rack]))
   const unknown = ids.find((id) => !known.has(id))
   if (unknown !== undefined) {
@@ -450,7 +451,7 @@ async function clearThrottles(call: Call, moves: readonly Move[]): Promise<void>
   // A controller does not list the brokers.
   const nodes = options.has('bootstrap-controller')
     ? moves.flatMap(({ replicas }) => replicas)
-    : (await client.metadata([])).brokers.map(({ nodeId }) => nodeId)
+    : (await fetchMetadata(client, [])).brokers.map(({ nodeId }) => nodeId)
   const ids = [...new Set(nodes)].sort((a, b) => a - b)
   const topics = [...new Set(moves.map(({ topic }) => topic))].sort()
   const clear = (type: number, name: string, keys: readonly string[]): Promise<void> =>

@@ -17,6 +17,7 @@ import { javaError, JavaFailure } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 import { rejectCombination } from './tool-client.ts'
 import { partitionsNamed } from './topic-partitions.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 /** The reset options, in the order in which Apache Kafka's tools check them. */
 const TARGETS = [
@@ -78,7 +79,7 @@ async function leadersOf(
   client: Client,
   names: Iterable<string>,
 ): Promise<(topic: string) => Map<number, number>> {
-  const { topics } = await client.metadata([...new Set(names)])
+  const { topics } = await fetchMetadata(client, [...new Set(names)])
   const byName = new Map(topics.map((topic) => [topic.name, topic]))
   return (topic) => {
     const { errorCode, partitions } = byName.get(topic)!
@@ -108,7 +109,7 @@ async function checkPartitions(client: Client, scope: Scope): Promise<void> {
 }
 
 async function checkPlannedTopics(client: Client, scope: Scope): Promise<void> {
-  for (const { name, errorCode } of (await client.metadata([...scope.keys()])).topics) {
+  for (const { name, errorCode } of (await fetchMetadata(client, [...scope.keys()])).topics) {
     if (errorCode === errors.NONE) continue
     const why =
       `Failed to fetch metadata for partition ${name}-${scope.get(name!)![0]} because metadata ` +

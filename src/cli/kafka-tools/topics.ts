@@ -18,6 +18,7 @@ import {
   serversOf,
   withToolClient,
 } from './tool-client.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 type Partition = TopicMetadata['partitions'][number]
 
@@ -170,7 +171,7 @@ async function matchingTopics(
   options: ToolOptions,
   id?: string,
 ): Promise<TopicMetadata[]> {
-  const { topics: all } = await client.metadata(null)
+  const { topics: all } = await fetchMetadata(client, null)
   const pattern = options.one('topic')
   const matches = pattern === undefined ? () => true : includeList(pattern)
   return all

@@ -11,6 +11,7 @@ import { recordReader } from '../shared/record-reader.ts'
 import type { SchemaWriters } from './encoders.ts'
 import type { Generation } from './generate-options.ts'
 import type { InputRecord } from './sender.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 const MAX_BATCH_RECORDS = 1000
 const MAX_BATCH_BYTES = 512 * 1024
@@ -28,7 +29,7 @@ export async function readKeys(
 ): Promise<Keys> {
   const found: Keys = new Map()
   for (const { name, value: topic } of keysFrom) {
-    if (!(await client.metadata(null)).topics.some((one) => one.name === topic))
+    if (!(await fetchMetadata(client, null)).topics.some((one) => one.name === topic))
       throw usageFailure(`--keys-from names the topic '${topic}', which does not exist.`)
     const reader = await recordReader(context, { 'schema-registry': registry }, true)
     const keys = new TopicKeys(topic, (message) => {

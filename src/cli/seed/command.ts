@@ -27,6 +27,7 @@ import { registryHandler } from '../shared/registry-handler.ts'
 import { table } from '../shared/table.ts'
 import { checkRetention, type ExistingTopic, existingTopics } from './plan.ts'
 import { exitForSignal } from '../shared/signal-exit.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 export const seedDeclaration = {
   name: 'seed',
@@ -184,7 +185,7 @@ async function registryFor(
 }
 
 async function deletionText(client: Client, topics: readonly ExistingTopic[]): Promise<string> {
-  const { clusterId, brokers } = await client.metadata([])
+  const { clusterId, brokers } = await fetchMetadata(client, [])
   const addresses = brokers.slice(0, 3).map(({ host, port }) => `${host}:${port}`)
   const rows = topics.map(({ topic, partitions, records }) => [
     topic.name,

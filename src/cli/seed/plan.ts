@@ -10,6 +10,7 @@ import type { Seed, SeedTopic } from '../../addons/seed/seed.ts'
 import { type Client, EARLIEST, LATEST } from '../../client/index.ts'
 import { finishAll, topicBatches } from '../../client/admin/topic-batches.ts'
 import { TopicRequests } from '../../client/admin/topic-requests.ts'
+import { fetchMetadata } from '../../client/admin/retries.ts'
 
 type BrokerConfig = ReadonlyMap<string, string | null>
 
@@ -25,7 +26,7 @@ export interface ExistingTopic {
 
 /** Returns the seed's topics that the cluster already has. */
 export async function existingTopics(client: Client, seed: Seed): Promise<ExistingTopic[]> {
-  const all = new Map((await client.metadata(null)).topics.map((each) => [each.name, each]))
+  const all = new Map((await fetchMetadata(client, null)).topics.map((each) => [each.name, each]))
   const requests = new TopicRequests(client)
   const describe = async (topic: SeedTopic): Promise<ExistingTopic> => {
     const found = all.get(topic.name)!

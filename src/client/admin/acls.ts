@@ -12,6 +12,7 @@ import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
 import type { RequestDraft } from '../../../protocol/schema/message.ts'
 import { Client } from '../client.ts'
 import { type AdminResult, firstFailure } from './requests.ts'
+import { sendAdmin } from './retries.ts'
 
 /** An ACL. Its numbers are indexes into the lists of protocol/acls.ts. */
 export interface Acl {
@@ -32,7 +33,7 @@ export interface AclsResult extends AdminResult {
 }
 
 export async function describeAcls(client: Client, filter: AclFilter = {}): Promise<AclsResult> {
-  const { resources, ...result } = await client.send(DescribeAcls, filterDraft(filter))
+  const { resources, ...result } = await sendAdmin(client, DescribeAcls, filterDraft(filter))
   const all = resources.flatMap(({ acls, ...resource }) =>
     acls.map((acl) => ({ ...resource, ...acl })),
   )
@@ -45,7 +46,7 @@ export async function createAcls(
   acls: readonly Acl[],
 ): Promise<readonly AdminResult[]> {
   const creations = acls.map((acl) => ({ ...acl, resourcePatternType: acl.patternType }))
-  return (await client.send(CreateAcls, { creations })).results
+  return (await sendAdmin(client, CreateAcls, { creations })).results
 }
 
 /** Returns the ACLs that matched, and the first error. `filters` must not be empty. */
@@ -53,7 +54,12 @@ export async function deleteAcls(
   client: Client,
   filters: readonly AclFilter[],
 ): Promise<AclsResult> {
-  const { filterResults } = await client.send(DeleteAcls, { filters: filters.map(filterDraft) })
+  const { filterResults } = await sendAdmin(
+    client,
+    DeleteAcls,
+    { filters: filters.map(filterDraft) },
+    { isOnce: true },
+  )
   const results = filterResults.flatMap((result) => [result, ...result.matchingAcls])
   const { errorCode, errorMessage } = firstFailure(results) ?? results[0]!
   return { errorCode, errorMessage, acls: filterResults.flatMap((one) => one.matchingAcls) }

@@ -6,6 +6,7 @@ import { ENDPOINT_TYPE } from '../../../protocol/codes.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { Client, type ClusterMetadata, type SendOptions } from '../client.ts'
 import { type AdminResult, toController } from './requests.ts'
+import { persist, sendAdmin, topicError } from './retries.ts'
 
 /** The first version of DescribeCluster that can list fenced brokers. */
 const FENCED_BROKERS_VERSION = 2
@@ -20,18 +21,20 @@ interface ClusterQuery {
   readonly to?: number
 }
 
-export async function describeCluster(
+export function describeCluster(
   client: Client,
   { ofControllers = false, withFenced = false, withOperations = false, to }: ClusterQuery = {},
 ): Promise<ResponseOf<typeof DescribeCluster>> {
-  const link = await client.link(to)
-  const isSupported = (link.version(DescribeCluster) ?? 0) >= FENCED_BROKERS_VERSION
-  const draft = {
-    includeClusterAuthorizedOperations: withOperations,
-    includeFencedBrokers: withFenced === 'if supported' ? isSupported : withFenced,
-    endpointType: ENDPOINT_TYPE[ofControllers ? 'controllers' : 'brokers'],
-  }
-  return link.call({ api: DescribeCluster, draft })
+  return persist(client, async () => {
+    const link = await client.link(to)
+    const isSupported = (link.version(DescribeCluster) ?? 0) >= FENCED_BROKERS_VERSION
+    const draft = {
+      includeClusterAuthorizedOperations: withOperations,
+      includeFencedBrokers: withFenced === 'if supported' ? isSupported : withFenced,
+      endpointType: ENDPOINT_TYPE[ofControllers ? 'controllers' : 'brokers'],
+    }
+    return link.call({ api: DescribeCluster, draft })
+  })
 }
 
 /**
@@ -49,9 +52,14 @@ export function peekMetadata(
     allowAutoTopicCreation: false,
     includeTopicAuthorizedOperations: withOperations,
   }
-  return client.send(Metadata, draft, options)
+  return sendAdmin(client, Metadata, draft, { ...options, errorOf: topicError })
 }
 
 export async function unregisterBroker(client: Client, brokerId: number): Promise<AdminResult> {
-  return client.send(UnregisterBroker, { brokerId }, await toController(client))
+  return sendAdmin(
+    client,
+    UnregisterBroker,
+    { brokerId },
+    { ...(await toController(client)), isOnce: true },
+  )
 }

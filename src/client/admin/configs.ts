@@ -13,6 +13,7 @@ import { api, array, bool, int16, int32, int8, string } from '../../../protocol/
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../client.ts'
 import type { AdminResult } from './requests.ts'
+import { persist, sendAdmin } from './retries.ts'
 
 export type DescribedConfigs = ResponseOf<typeof DescribeConfigs>['results'][number]
 
@@ -69,9 +70,18 @@ export async function describeConfigs(
   client: Client,
   resourceType: number,
   names: readonly string[],
-  { keys: configurationKeys = null, node, ...details }: DescribeOptions = {},
+  options: DescribeOptions = {},
 ): Promise<readonly DescribedConfigs[]> {
   if (names.length === 0) return []
+  return persist(client, () => sendDescribe(client, resourceType, names, options))
+}
+
+async function sendDescribe(
+  client: Client,
+  resourceType: number,
+  names: readonly string[],
+  { keys: configurationKeys = null, node, ...details }: DescribeOptions,
+): Promise<readonly DescribedConfigs[]> {
   const resources = names.map((resourceName) => ({ resourceType, resourceName, configurationKeys }))
   const link = await client.link(node ?? nodeOf(resourceType, names[0]!))
   if (link.range(DescribeConfigs)?.max !== 0) {
@@ -123,7 +133,8 @@ export async function alterResources(
   // Any broker forwards the change, but among controllers only the active one accepts it.
   const isDirect = await client.isControllerBootstrap()
   const to = isDirect ? 'controller' : nodeOf(resourceType, wanted[0]!.name)
-  return (await client.send(IncrementalAlterConfigs, { resources, validateOnly }, { to })).responses
+  return (await sendAdmin(client, IncrementalAlterConfigs, { resources, validateOnly }, { to }))
+    .responses
 }
 
 export function alterTopicConfigs(
@@ -142,6 +153,6 @@ function nodeOf(resourceType: number, name: string): number | 'any' {
 
 /** Lists the resources of a type that have a configuration, such as groups. */
 export async function listConfigResources(client: Client, type: number) {
-  const response = await client.send(ListConfigResources, { resourceTypes: [type] })
+  const response = await sendAdmin(client, ListConfigResources, { resourceTypes: [type] })
   return { ...response, names: response.configResources.map(({ resourceName }) => resourceName) }
 }

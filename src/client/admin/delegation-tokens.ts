@@ -5,6 +5,7 @@ import { ExpireDelegationToken } from '../../../protocol/api/40-expire-delegatio
 import { DescribeDelegationToken } from '../../../protocol/api/41-describe-delegation-token.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { Client } from '../client.ts'
+import { sendAdmin } from './retries.ts'
 
 export interface NamedPrincipal {
   readonly principalType: string
@@ -21,17 +22,17 @@ export function createToken(
   const ownerPrincipalType = owner?.principalType ?? null
   const ownerPrincipalName = owner?.principalName ?? null
   const draft = { ownerPrincipalType, ownerPrincipalName, renewers, maxLifetimeMs }
-  return client.send(CreateDelegationToken, draft)
+  return sendAdmin(client, CreateDelegationToken, draft, { isOnce: true })
 }
 
 export function renewToken(client: Client, hmac: Uint8Array, renewPeriodMs: number) {
-  return client.send(RenewDelegationToken, { hmac, renewPeriodMs })
+  return sendAdmin(client, RenewDelegationToken, { hmac, renewPeriodMs })
 }
 
 export function expireToken(client: Client, hmac: Uint8Array, expiryTimePeriodMs: number) {
-  return client.send(ExpireDelegationToken, { hmac, expiryTimePeriodMs })
+  return sendAdmin(client, ExpireDelegationToken, { hmac, expiryTimePeriodMs }, { isOnce: true })
 }
 
 export function describeTokens(client: Client, owners: readonly NamedPrincipal[]) {
-  return client.send(DescribeDelegationToken, { owners })
+  return sendAdmin(client, DescribeDelegationToken, { owners })
 }

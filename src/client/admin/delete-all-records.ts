@@ -6,6 +6,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Client, TopicMetadata } from '../client.ts'
 import { byTopic, formatTopicPartition, type TopicPartition } from '../topic-partition.ts'
 import { flatPartitions } from './requests.ts'
+import { persist, sendForPartitions } from './retries.ts'
 
 /** In DeleteRecords, this offset stands for the high watermark. */
 const TO_HIGH_WATERMARK = -1
@@ -30,7 +31,11 @@ export async function deleteAllRecords(
   client: Client,
   name: string,
 ): Promise<FailedDeletion | undefined> {
-  return (await emptyTopics(client, [await client.topic(name)])).get(name)
+  return (
+    await emptyTopics(client, [
+      await persist(client, () => client.topic(name), { errorOf: () => errors.NONE }),
+    ])
+  ).get(name)
 }
 
 /**
@@ -62,23 +67,23 @@ export async function emptyTopics(
   return failures
 }
 
-/** Sends one request to the leader `to`, and returns the results in the order of `deletions`. */
+/** Starts at the leader `to`, and returns the results in the order of `deletions`. */
 export async function deleteRecordsAt(
   client: Client,
-  to: number | 'any',
+  to: number,
   deletions: readonly Deletion[],
 ): Promise<DeletionResult[]> {
   if (deletions.length === 0) return []
   const distinct = new Map(deletions.map((one) => [formatTopicPartition(one), one]))
-  const topics = Array.from(byTopic([...distinct.values()]), ([name, ofTopic]) => ({
-    name,
-    partitions: ofTopic.map(({ partition, offset }) => ({ partitionIndex: partition, offset })),
-  }))
-  const draft = { topics, timeoutMs: client.requestTimeoutMs }
-  const response = await client.send(DeleteRecords, draft, { to })
-  const results = new Map(
-    flatPartitions(response.topics).map((one) => [formatTopicPartition(one), one]),
-  )
+  const places = Array.from(distinct.values(), (one) => ({ ...one, leaderId: to }))
+  const results = await sendForPartitions(client, places, async (leader, own) => {
+    const topics = Array.from(byTopic(own), ([name, ofTopic]) => ({
+      name,
+      partitions: ofTopic.map(({ partition, offset }) => ({ partitionIndex: partition, offset })),
+    }))
+    const draft = { topics, timeoutMs: client.requestTimeoutMs }
+    return flatPartitions((await client.send(DeleteRecords, draft, { to: leader })).topics)
+  })
   const missing = { errorCode: errors.UNKNOWN_SERVER_ERROR, lowWatermark: -1 }
   return deletions.map((one) => results.get(formatTopicPartition(one)) ?? missing)
 }

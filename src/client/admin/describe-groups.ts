@@ -13,6 +13,7 @@ import type { Client } from '../client.ts'
 import { sendToGroupCoordinator } from '../connection/coordinator.ts'
 import { ClientError, KafkaError } from '../errors.ts'
 import { findGroup } from './groups.ts'
+import { sendForGroups } from './retries.ts'
 
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 
@@ -73,10 +74,20 @@ export interface DescribedGroup {
 }
 
 /**
- * Describes groups of one type. A group gets an error code if `to` is not its coordinator, which
- * may be the case with 'any'.
+ * Describes groups of one type, starting at their coordinator `to`. With 'any', one broker is asked
+ * once, and a group that it does not coordinate gets an error code.
  */
-export async function describeGroups(
+export function describeGroups(
+  client: Client,
+  type: GroupType,
+  groupIds: readonly string[],
+  to: number | 'any',
+): Promise<DescribedGroup[]> {
+  if (to === 'any') return sendDescribe(client, type, groupIds, to)
+  return sendForGroups(client, to, groupIds, (node, ids) => sendDescribe(client, type, ids, node))
+}
+
+async function sendDescribe(
   client: Client,
   type: GroupType,
   groupIds: readonly string[],
@@ -136,8 +147,7 @@ export function describeTypedGroup(
   { group, type }: TypedGroup,
 ): Promise<DescribedGroup> {
   return sendToGroupCoordinator(client, group, {
-    send: async (to) => (await describeGroups(client, type, [group], to))[0]!,
-    errorOf: ({ errorCode }) => errorCode,
+    send: async (to) => (await sendDescribe(client, type, [group], to))[0]!,
   })
 }
 
@@ -186,7 +196,6 @@ export function describeStreamsGroup(client: Client, groupId: string): Promise<S
   const request = { groupIds: [groupId], includeAuthorizedOperations: false }
   return sendToGroupCoordinator(client, groupId, {
     send: async (to) => (await client.send(StreamsGroupDescribe, request, { to })).groups[0]!,
-    errorOf: ({ errorCode }) => errorCode,
   })
 }
 
@@ -227,7 +236,7 @@ async function describeOne(
   to: number,
 ): Promise<DescribedGroup | undefined> {
   try {
-    return (await describeGroups(client, type, [groupId], to))[0]
+    return (await sendDescribe(client, type, [groupId], to))[0]
   } catch (error) {
     if (error instanceof ClientError && error.code === 'UNSUPPORTED_VERSION') return undefined
     throw error

@@ -5,6 +5,7 @@ import { Client } from '../client.ts'
 import { leaveGroup } from '../consumer/group-member.ts'
 import { LEAVING } from '../consumer/member-epochs.ts'
 import type { GroupType } from './describe-groups.ts'
+import { sendForGroups } from './retries.ts'
 
 export interface LeavingMember {
   readonly groupId: string
@@ -20,9 +21,11 @@ export async function removeMember(
   { groupId, type, memberId, instanceId = null }: LeavingMember,
 ): Promise<void> {
   const leave = { groupId, memberId, memberEpoch: LEAVING }
-  if (type === 'share') await client.send(ShareGroupHeartbeat, leave, { to })
-  else if (type === 'streams') {
+  const send = (node: number): Promise<{ readonly errorCode: number }> => {
+    if (type === 'share') return client.send(ShareGroupHeartbeat, leave, { to: node })
+    if (type !== 'streams') return leaveGroup(client, node, { groupId, memberId, instanceId })
     const draft = { ...leave, instanceId, endpointInformationEpoch: 0 }
-    await client.send(StreamsGroupHeartbeat, draft, { to })
-  } else await leaveGroup(client, to, { groupId, memberId, instanceId })
+    return client.send(StreamsGroupHeartbeat, draft, { to: node })
+  }
+  await sendForGroups(client, to, [groupId], async (node) => [{ ...(await send(node)), groupId }])
 }

@@ -12,6 +12,7 @@ import { Coordinator, sendToGroupCoordinator } from '../connection/coordinator.t
 import { KafkaError } from '../errors.ts'
 import { byTopic, type TopicPartition } from '../topic-partition.ts'
 import { firstFailure, flatPartitions } from './requests.ts'
+import { requireWhole, sendForGroups } from './retries.ts'
 
 /**
  * OffsetCommit versions. Version 9 adds the member epoch, and version 10 uses topic ids instead of
@@ -62,13 +63,12 @@ export async function committedOffsetsAndMetadata(
   groupId: string,
 ): Promise<Map<string, Map<number, OffsetAndMetadata>>> {
   const found = await sendToGroupCoordinator(client, groupId, {
-    send: async (to) => (await fetchOffsets(client, to, [groupId]))[0]!,
-    errorOf: ({ errorCode }) => errorCode,
+    send: async (to) => (await sendOffsetFetch(client, to, [groupId]))[0]!,
   })
   if (found.errorCode !== errors.NONE) {
     throw new KafkaError(found.errorCode, `Failed to fetch the offsets of group ${groupId}`)
   }
-  return offsetsIn(found, true)
+  return offsetsIn(requireWhole(found, `Failed to fetch the offsets of group ${groupId}`), true)
 }
 
 /**
@@ -84,8 +84,7 @@ export async function fetchStableOffsets(
   const topics = Array.from(wanted, ([name, partitionIndexes]) => ({ name, partitionIndexes }))
   const group = await coordinator.request({
     send: async (to) =>
-      (await fetchOffsets(client, to, [groupId], { topics, requireStable: true }))[0]!,
-    errorOf: ({ errorCode }) => errorCode,
+      (await sendOffsetFetch(client, to, [groupId], { topics, requireStable: true }))[0]!,
   })
   const failed = firstFailure([group, ...flatPartitions(group.topics)])
   if (failed === undefined) return offsetsIn(group)
@@ -124,9 +123,20 @@ type FetchedOffsets = Pick<ResponseOf<typeof OffsetFetch>, 'errorCode' | 'topics
 
 /**
  * Fetches the offsets of groups that broker `to` coordinates, in one request if the broker supports
- * that. The caller must check the error codes in the results.
+ * that. The caller must check the results for permanent errors.
  */
-export async function fetchOffsets(
+export function fetchOffsets(
+  client: Client,
+  to: number,
+  groupIds: readonly string[],
+  query: OffsetQuery = {},
+): Promise<readonly FetchedOffsets[]> {
+  return sendForGroups(client, to, groupIds, (node, ids) =>
+    sendOffsetFetch(client, node, ids, query),
+  )
+}
+
+async function sendOffsetFetch(
   client: Client,
   to: number,
   groupIds: readonly string[],
@@ -156,7 +166,6 @@ export async function deleteGroupOffsets(
   })
   const response = await sendToGroupCoordinator(client, groupId, {
     send: (to) => client.send(OffsetDelete, { groupId, topics }, { to }),
-    errorOf: ({ errorCode }) => errorCode,
   })
   if (response.errorCode === errors.NONE) return flatPartitions(response.topics)
   return wanted.map((one) => ({ ...one, errorCode: response.errorCode }))
@@ -253,7 +262,6 @@ export async function commitOffsetsAndMetadata(
   const maxVersion = topics.every(({ topicId }) => topicId !== ZERO_UUID) ? byId : byName
   const response = await coordinator.request({
     send: (to) => client.send(OffsetCommit, draft, { to, maxVersion }),
-    errorOf: (result) => result.topics[0]?.partitions[0]?.errorCode,
   })
   for (const { name: named, topicId, partitions } of response.topics) {
     const name = named || topics.find((topic) => topic.topicId === topicId)?.name

@@ -7,6 +7,7 @@ import { Client } from '../client.ts'
 import { sendToGroupCoordinator } from '../connection/coordinator.ts'
 import { KafkaError } from '../errors.ts'
 import { type AdminResult, type Completeness, sendToAllNodes } from './requests.ts'
+import { deleteAtCoordinator } from './retries.ts'
 
 /** A group from a ListGroups response, with the node id of its coordinator. */
 export type ListedGroup = ResponseOf<typeof ListGroups>['groups'][number] & {
@@ -58,9 +59,8 @@ export function groupFinder(client: Client): GroupFinder {
 }
 
 export async function deleteGroup(client: Client, groupId: string): Promise<AdminResult> {
-  const { results } = await sendToGroupCoordinator(client, groupId, {
-    send: (to) => client.send(DeleteGroups, { groupsNames: [groupId] }, { to }),
-    errorOf: (response) => response.results[0]?.errorCode,
-  })
+  const { results } = await deleteAtCoordinator(client, groupId, errors.GROUP_ID_NOT_FOUND, (to) =>
+    client.send(DeleteGroups, { groupsNames: [groupId] }, { to }),
+  )
   return results[0]!
 }

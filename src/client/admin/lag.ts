@@ -6,14 +6,16 @@
 //                   for small lags in the console. It fetches records: see readable-records.ts.
 import { getOrCreate } from '../../../base/maps.ts'
 import { EARLIEST, LATEST } from '../../../protocol/codes.ts'
+import { errors } from '../../../protocol/errors.ts'
 import { Client, type TopicMetadata } from '../client.ts'
 import { eachPartition, type TopicPartition } from '../topic-partition.ts'
 import type { TopicPartitions, TypedGroup } from './describe-groups.ts'
 import type { GroupOffsets } from './group-offsets.ts'
 import { type GroupPosition, groupPositions } from './positions.ts'
 import { LAST_STABLE, topicOffsets } from './topic-offsets.ts'
+import { fetchMetadata } from './retries.ts'
 
-/** The start and end offsets of partitions. Those without a leader are omitted. */
+/** The start and end offsets of partitions. Unknown offsets are omitted. */
 export interface LogBounds {
   readonly starts: GroupOffsets
   readonly ends: GroupOffsets
@@ -22,9 +24,11 @@ export interface LogBounds {
 export interface PartitionProgress extends TopicPartition {
   /** Undefined if the group has no offset, or a negative one. */
   readonly position: GroupPosition | undefined
-  /** Both offsets are undefined if the partition has no leader or no longer exists. */
+  /** An offset is undefined if it is unknown, for example because there is no leader. */
   readonly start: number | undefined
   readonly end: number | undefined
+  /** Whether the partition is known not to exist. */
+  readonly isDeleted: boolean
 }
 
 type End = typeof LATEST | typeof LAST_STABLE
@@ -80,9 +84,20 @@ export async function groupProgress(
   if (wanted.size === 0) return []
   // The end offsets are fetched last, so that a running consumer never appears to be past the end.
   const names = [...wanted.keys()].sort()
-  const { starts, ends } = await client.retry(
-    async () => logBounds(client, (await client.metadata(names)).topics, end),
-    { isRetriable: (error) => client.isTransient(error) },
+  const lookUp = async () => {
+    const { topics } = await fetchMetadata(client, names)
+    return { topics, ...(await logBounds(client, topics, end)) }
+  }
+  const { topics, starts, ends } = await client.retry(lookUp, {
+    isRetriable: (error) => client.isTransient(error),
+  })
+  const counts = new Map(
+    topics
+      .filter(
+        ({ errorCode }) =>
+          errorCode === errors.NONE || errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION,
+      )
+      .map(({ name, partitions }) => [name, partitions.length]),
   )
   const sorted = names.map((topic) => ({
     topic,
@@ -92,6 +107,7 @@ export async function groupProgress(
     const found = positions.get(topic)?.get(partition)
     const position = found && found.offset >= 0 ? found : undefined
     const start = starts.get(topic)?.get(partition)
-    return { topic, partition, position, start, end: ends.get(topic)?.get(partition) }
+    const isDeleted = partition >= (counts.get(topic) ?? Infinity)
+    return { topic, partition, position, start, end: ends.get(topic)?.get(partition), isDeleted }
   })
 }

@@ -5,6 +5,9 @@ import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Client, type TopicMetadata } from '../client.ts'
 import type { TopicPartition } from '../topic-partition.ts'
+import { sendAdmin } from './retries.ts'
+import { KafkaError } from '../errors.ts'
+import { temporaryErrorIn } from '../temporary-errors.ts'
 
 export interface StoredReplica extends TopicPartition {
   readonly logDir: string
@@ -23,7 +26,16 @@ export async function describeLogDirs(
   const requested = wanted?.flatMap(({ name: topic, partitions }) =>
     topic === null ? [] : { topic, partitions: partitions.map((one) => one.partitionIndex) },
   )
-  const { results } = await client.send(DescribeLogDirs, { topics: requested ?? null }, { to })
+  // The error of a single directory means that it is offline, which is a result.
+  const options = { to, errorOf: (response: { readonly errorCode: number }) => response.errorCode }
+  const { errorCode: failure, results } = await sendAdmin(
+    client,
+    DescribeLogDirs,
+    { topics: requested ?? null },
+    options,
+  )
+  if (failure !== errors.NONE)
+    throw new KafkaError(failure, `Failed to describe the log directories of broker ${to}`)
   return results.map(({ errorCode, logDir, topics }) => {
     const replicas = topics.flatMap(({ name: topic, partitions }) =>
       partitions.map((one): StoredReplica => {
@@ -65,6 +77,20 @@ export async function moveReplica(
   path: string,
 ): Promise<number> {
   const dirs = [{ path, topics: [{ name: topic, partitions: [partition] }] }]
-  const { results } = await client.send(AlterReplicaLogDirs, { dirs }, { to })
+  const { results } = await sendAdmin(
+    client,
+    AlterReplicaLogDirs,
+    { dirs },
+    {
+      to,
+      errorOf: (response) => {
+        const code = temporaryErrorIn(response)
+        // These mean that the broker has no such replica yet, or that the directory is offline.
+        return code === errors.REPLICA_NOT_AVAILABLE || code === errors.KAFKA_STORAGE_ERROR
+          ? errors.NONE
+          : code
+      },
+    },
+  )
   return results[0]?.partitions[0]?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
 }

@@ -7,6 +7,9 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { Client } from '../client.ts'
 import { byTopic, numbersByTopic, type TopicPartition } from '../topic-partition.ts'
 import { type AdminResult, flatPartitions, toController } from './requests.ts'
+import { sendAdmin, topicError } from './retries.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { KafkaError } from '../errors.ts'
 
 export const ELECTION_TYPES = ['preferred', 'unclean'] as const
 
@@ -30,7 +33,10 @@ export async function alterReassignments(
     partitions: all.map(({ partition, replicas }) => ({ partitionIndex: partition, replicas })),
   }))
   const draft = { topics, allowReplicationFactorChange, timeoutMs: client.requestTimeoutMs }
-  const response = await client.send(AlterPartitionReassignments, draft, await toController(client))
+  const response = await sendAdmin(client, AlterPartitionReassignments, draft, {
+    ...(await toController(client)),
+    isOnce: moves.some(({ replicas }) => replicas === null),
+  })
   return { ...response, partitions: flatPartitions(response.responses) }
 }
 
@@ -38,7 +44,7 @@ export async function alterReassignments(
 export async function listReassignments(client: Client, to?: 'controller') {
   const draft = { timeoutMs: client.requestTimeoutMs, topics: null }
   const options = to === undefined ? await toController(client) : { to }
-  const { topics, ...result } = await client.send(ListPartitionReassignments, draft, options)
+  const { topics, ...result } = await sendAdmin(client, ListPartitionReassignments, draft, options)
   return { ...result, reassignments: flatPartitions(topics) }
 }
 
@@ -52,7 +58,7 @@ export async function electLeaders(
     wanted && Array.from(numbersByTopic(wanted), ([topic, partitions]) => ({ topic, partitions }))
   const electionType = ELECTION_TYPES.indexOf(type)
   const draft = { electionType, topicPartitions, timeoutMs: client.requestTimeoutMs }
-  const { errorCode, replicaElectionResults } = await client.send(ElectLeaders, draft)
+  const { errorCode, replicaElectionResults } = await sendAdmin(client, ElectLeaders, draft)
   const partitions = replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map((one) => ({ ...one, topic, partition: one.partitionId })),
   )
@@ -69,10 +75,14 @@ export async function describePartitions(client: Client, names: readonly string[
   const link = await client.link()
   let cursor: ResponseOf<typeof DescribeTopicPartitions>['nextCursor'] = null
   while (topics.length > 0 && link.version(DescribeTopicPartitions) !== undefined) {
-    const page: ResponseOf<typeof DescribeTopicPartitions> = await client.send(
+    const page: ResponseOf<typeof DescribeTopicPartitions> = await sendAdmin(
+      client,
       DescribeTopicPartitions,
       { topics, cursor },
+      { errorOf: topicError },
     )
+    const errorCode = topicError(page)
+    if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'Failed to describe partitions')
     pages.push(flatPartitions(page.topics))
     cursor = page.nextCursor
     if (cursor === null) break

@@ -32,8 +32,8 @@ export async function groupPositions(
 }
 
 /**
- * Returns the positions of many groups, with one request for each coordinator `node` and no retry.
- * Groups with an error and negative offsets are omitted. `topic` limits the committed offsets.
+ * Returns the positions of many groups, with one request for each coordinator `node`.
+ * Groups with a permanent error and negative offsets are omitted. `topic` limits the commits.
  */
 export async function fetchPositions(
   client: Client,

@@ -8,6 +8,8 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestDraft, ResponseOf } from '../../../protocol/schema/message.ts'
 import { Client, type SendOptions } from '../client.ts'
 import type { AdminResult } from './requests.ts'
+import { sendAdmin } from './retries.ts'
+import { temporaryErrorIn } from '../temporary-errors.ts'
 
 type Response = ResponseOf<typeof DescribeQuorum>
 export type QuorumState = Response['topics'][number]['partitions'][number]
@@ -21,7 +23,14 @@ export interface Quorum {
 }
 
 export async function describeQuorum(client: Client, options?: SendOptions): Promise<Quorum> {
-  const { errorCode, topics, nodes } = await client.send(DescribeQuorum, METADATA_LOG, options)
+  const { errorCode, topics, nodes } = await sendAdmin(client, DescribeQuorum, METADATA_LOG, {
+    ...options,
+    errorOf: (response) => {
+      const code = temporaryErrorIn(response)
+      // A controller that does not lead the quorum says so, and names the leader that it knows.
+      return code === errors.NOT_LEADER_OR_FOLLOWER ? errors.NONE : code
+    },
+  })
   const state = topics[0]?.partitions[0]
   return { errorCode: errorCode || (state?.errorCode ?? errors.UNKNOWN_SERVER_ERROR), state, nodes }
 }
@@ -30,7 +39,7 @@ export function addRaftVoter(
   client: Client,
   voter: Omit<RequestDraft<typeof AddRaftVoter>, 'clusterId'>,
 ): Promise<AdminResult> {
-  return client.send(AddRaftVoter, { clusterId: null, ...voter })
+  return sendAdmin(client, AddRaftVoter, { clusterId: null, ...voter }, { isOnce: true })
 }
 
 export function removeRaftVoter(
@@ -38,5 +47,10 @@ export function removeRaftVoter(
   voterId: number,
   voterDirectoryId: Uuid,
 ): Promise<AdminResult> {
-  return client.send(RemoveRaftVoter, { clusterId: null, voterId, voterDirectoryId })
+  return sendAdmin(
+    client,
+    RemoveRaftVoter,
+    { clusterId: null, voterId, voterDirectoryId },
+    { isOnce: true },
+  )
 }

@@ -4,6 +4,7 @@ import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { Client } from '../client.ts'
 import type { AdminResult } from './requests.ts'
+import { requireWhole, sendAdmin } from './retries.ts'
 
 /** A part of a quota's entity. A null name means the default entity of the type. */
 export interface QuotaEntity {
@@ -25,7 +26,7 @@ export function describeClientQuotas(
     const type = name === undefined ? 'any' : name === null ? 'default' : 'exact'
     return { entityType, matchType: MATCH_TYPE[type], match: name ?? null }
   })
-  return client.send(DescribeClientQuotas, { components, strict: parts.length > 0 })
+  return sendAdmin(client, DescribeClientQuotas, { components, strict: parts.length > 0 })
 }
 
 export interface QuotaChange {
@@ -42,13 +43,14 @@ export async function alterClientQuotas(
     entity,
     ops: values.map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
   }))
-  return (await client.send(AlterClientQuotas, { entries, validateOnly: false })).entries
+  return (await sendAdmin(client, AlterClientQuotas, { entries, validateOnly: false })).entries
 }
 
 export async function removeClientQuotas(client: Client): Promise<void> {
-  const { entries } = await describeClientQuotas(client, [])
+  const { entries } = requireWhole(await describeClientQuotas(client, []), 'Failed to list quotas')
   const removals = (entries ?? []).map(({ entity, values }) => {
     return { entity, values: values.map(({ key }) => [key, null] as const) }
   })
-  if (removals.length > 0) await alterClientQuotas(client, removals)
+  if (removals.length > 0)
+    requireWhole(await alterClientQuotas(client, removals), 'Failed to remove quotas')
 }

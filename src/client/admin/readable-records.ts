@@ -7,7 +7,8 @@ import { createAbortedFilter } from '../fetch/aborted.ts'
 import type { Client, TopicMetadata } from '../client.ts'
 import { decodedParts } from '../fetch/completed-fetch.ts'
 import { type FetchedBatches, sendFetch } from '../fetch/fetch-request.ts'
-import { byLeader } from '../connection/leaders.ts'
+import { formatTopicPartition } from '../topic-partition.ts'
+import { sendForPartitions } from './retries.ts'
 
 export interface UnreadRange {
   readonly partition: number
@@ -62,25 +63,27 @@ export async function countReadable(
     scans.set(partition, { ...range, next: from, records: 0, bytes: 0, lastStable, isDone })
   }
   const limits = { maxWaitMs: 0, maxBytes: MAX_FETCH_BYTES, partitionMaxBytes: options.fetchBytes }
+  const leaders = new Map(topic.partitions.map((one) => [one.partitionIndex, one.leaderId]))
   for (const committed of [true, false]) {
     for (;;) {
-      const open = [...scans.values()]
-        .filter(({ isDone, next, lastStable }) => !isDone && (!committed || next < lastStable))
-        .map(({ partition }) => partition)
+      const open = [...scans.values()].filter(
+        ({ isDone, next, lastStable }) => !isDone && (!committed || next < lastStable),
+      )
       if (open.length === 0) break
-      for (const [leader, partitions] of byLeader(topic, open)) {
-        const about = { topic: topic.name!, topicId: topic.topicId }
-        const at = partitions.map((partition) => ({
-          ...about,
-          partition,
-          offset: scans.get(partition)!.next,
-        }))
-        const fetched = await sendFetch(client, leader, at, { ...limits, committed })
-        for (const partition of partitions) {
-          const response = fetched.partitions.find((each) => each.partition === partition)
-          advance(scans.get(partition)!, response, committed, options)
-        }
-      }
+      const places = open.map(({ partition, next: offset }) => {
+        const leaderId = leaders.get(partition) ?? -1
+        return { topic: topic.name!, topicId: topic.topicId, partition, offset, leaderId }
+      })
+      const fetched = await sendForPartitions(client, places, async (to, own) => {
+        return (await sendFetch(client, to, own, { ...limits, committed })).partitions
+      })
+      for (const place of places)
+        advance(
+          scans.get(place.partition)!,
+          fetched.get(formatTopicPartition(place)),
+          committed,
+          options,
+        )
     }
   }
   const countOf = ({ records, next, end }: Scan): number => records + Math.max(0, end - next)

@@ -1,10 +1,11 @@
 // Routes the admin requests that go to all brokers or to the controller. Errors for individual
 // resources are returned as Kafka error codes, and the caller turns them into messages.
-import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Client } from '../client.ts'
 import { KafkaError } from '../errors.ts'
 import type { TopicPartition } from '../topic-partition.ts'
+import { persist } from './retries.ts'
+import { hasUnknownOutcome, isTemporary, temporaryErrorIn } from '../temporary-errors.ts'
 
 /** The result of an admin request for one topic or group. */
 export interface AdminResult {
@@ -50,7 +51,7 @@ export function sendToAllNodes<Response extends { readonly errorCode: number }>(
  * Sends a request that the controller must handle. In KRaft mode any broker forwards it. In
  * ZooKeeper mode the broker returns NOT_CONTROLLER, and the request is resent to the controller.
  * Topics that exceed controller_mutation_rate are resent too, until none has succeeded for the
- * request timeout.
+ * request timeout. A request with an unknown outcome is repeated only if it `isRepeatable`.
  */
 export async function sendToController<
   Topic extends { readonly name: string },
@@ -59,22 +60,32 @@ export async function sendToController<
   client: Client,
   topics: readonly Topic[],
   send: (to: 'any' | 'controller', topics: readonly Topic[]) => Promise<readonly Result[]>,
+  isRepeatable: boolean,
 ): Promise<readonly Result[]> {
-  const newBackoff = () => new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
-  let backoff = newBackoff()
   const results = new Map<string, Result>()
-  const failedWith = (...codes: number[]): Topic[] =>
-    topics.filter(({ name }) => codes.includes(results.get(name)?.errorCode ?? errors.NONE))
+  const codeOf = ({ name }: Topic): number => results.get(name)?.errorCode ?? errors.NONE
+  const isResent = (code: number): boolean =>
+    isTemporary(code) && (isRepeatable || !hasUnknownOutcome(code))
   let to: 'any' | 'controller' = 'any'
   let left = topics
+  let count: number
+  const attempt = async (): Promise<readonly Result[]> => {
+    if (left.some((topic) => codeOf(topic) === errors.NOT_CONTROLLER)) to = 'controller'
+    if (to === 'controller') await client.findNodes()
+    const response = await send(to, left)
+    for (const result of response) results.set(result.name, result)
+    left = left.filter((topic) => isResent(codeOf(topic)))
+    return response
+  }
+  // Any progress starts a new deadline.
+  const errorOf = (response: readonly Result[]): number =>
+    response.find(({ errorCode }) => hasUnknownOutcome(errorCode))?.errorCode ??
+    (left.length === count ? temporaryErrorIn(response) : errors.NONE)
   do {
-    if (to === 'controller') await client.metadata([])
-    for (const result of await send(to, left)) results.set(result.name, result)
-    if (failedWith(errors.NOT_CONTROLLER).length > 0) to = 'controller'
-    const rejected = failedWith(errors.NOT_CONTROLLER, errors.THROTTLING_QUOTA_EXCEEDED)
-    if (rejected.length < left.length) backoff = newBackoff()
-    left = rejected
-  } while (left.length > 0 && (await backoff.wait()))
+    count = left.length
+    const response = await persist(client, attempt, { isOnce: !isRepeatable, errorOf })
+    for (const result of response) results.set(result.name, result)
+  } while (left.length > 0 && left.length < count)
   for (const { name } of topics) client.invalidateTopic(name)
   return [...results.values()]
 }

@@ -3,6 +3,7 @@ import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../client.ts'
 import { describeConfigs, describeTopicConfigs } from './configs.ts'
+import { persist, requireWhole } from './retries.ts'
 
 /**
  * Returns the retention.ms of an existing topic. Returns Infinity if the topic does not delete
@@ -10,11 +11,15 @@ import { describeConfigs, describeTopicConfigs } from './configs.ts'
  * Rejects with KafkaError, PeerError or ClientError.
  */
 export async function timestampRetentionMs(client: Client, topic: string): Promise<number> {
-  const broker = String((await client.topic(topic)).partitions[0]!.leaderId)
+  const broker = String(
+    (await persist(client, () => client.topic(topic), { errorOf: () => errors.NONE }))
+      .partitions[0]!.leaderId,
+  )
   const described = [
     ...(await describeTopicConfigs(client, [topic])),
     ...(await describeConfigs(client, RESOURCE_BROKER, [broker], { keys: ['samsa.record.age'] })),
   ]
+  requireWhole(described, `Failed to describe topic ${topic}`)
   if (described.some(({ errorCode }) => errorCode !== errors.NONE)) return Infinity
   const config = new Map(
     described.flatMap(({ configs }) => configs.map((one) => [one.name, one.value])),

@@ -10,6 +10,7 @@ import type { Client } from '../client.ts'
 import { sendToGroupCoordinator } from '../connection/coordinator.ts'
 import { KafkaError } from '../errors.ts'
 import type { GroupOffsets } from './group-offsets.ts'
+import { deleteAtCoordinator, sendForGroups } from './retries.ts'
 
 export interface SharePartitionOffset {
   /** The start offset. */
@@ -30,7 +31,9 @@ export async function listShareGroupOffsets(
   groupIds: readonly string[],
   to: number,
 ): Promise<Map<string, Map<string, Map<number, SharePartitionOffset>>>> {
-  const groups = await sendDescribe(client, groupIds, to)
+  const groups = await sendForGroups(client, to, groupIds, (node, ids) =>
+    sendDescribe(client, ids, node),
+  )
   return new Map(
     groups
       .filter(({ errorCode }) => errorCode === errors.NONE)
@@ -45,7 +48,6 @@ export async function listShareGroupOffsets(
 export function describeShareGroupOffsets(client: Client, groupId: string) {
   return sendToGroupCoordinator(client, groupId, {
     send: async (to) => (await sendDescribe(client, [groupId], to))[0]!,
-    errorOf: ({ errorCode }) => errorCode,
   })
 }
 
@@ -89,7 +91,6 @@ export async function alterShareGroupOffsets(
   }))
   const response = await sendToGroupCoordinator(client, groupId, {
     send: (to) => client.send(AlterShareGroupOffsets, { groupId, topics }, { to }),
-    errorOf: ({ errorCode }) => errorCode,
   })
   const rejected = [response, ...response.responses.flatMap(({ partitions }) => partitions)].find(
     ({ errorCode }) => errorCode !== errors.NONE,
@@ -107,10 +108,9 @@ export function deleteShareGroupOffsets(
   names: readonly string[],
 ): Promise<ResponseOf<typeof DeleteShareGroupOffsets>> {
   const topics = names.map((topicName) => ({ topicName }))
-  return sendToGroupCoordinator(client, groupId, {
-    send: (to) => client.send(DeleteShareGroupOffsets, { groupId, topics }, { to }),
-    errorOf: ({ errorCode }) => errorCode,
-  })
+  return deleteAtCoordinator(client, groupId, errors.UNKNOWN_TOPIC_OR_PARTITION, (to) =>
+    client.send(DeleteShareGroupOffsets, { groupId, topics }, { to }),
+  )
 }
 
 /**

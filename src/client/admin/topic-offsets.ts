@@ -1,13 +1,16 @@
 // Lists the offsets of many topics at once, with one request per broker.
-import { append, getOrCreate } from '../../../base/maps.ts'
+import { getOrCreate } from '../../../base/maps.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { EARLIEST, LATEST } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../client.ts'
-import { readError } from '../errors.ts'
+import { KafkaError, readError } from '../errors.ts'
 import type { GroupOffsets } from './group-offsets.ts'
 import { sendToLeaders } from '../connection/leaders.ts'
+import { sendForPartitions } from './retries.ts'
+import { formatTopicPartition, numbersByTopic, type TopicPartition } from '../topic-partition.ts'
+import { flatPartitions } from './requests.ts'
 
 export { EARLIEST, LATEST }
 /**
@@ -22,6 +25,9 @@ export const LAST_STABLE = 'last stable'
  */
 export type StartingPoint = 'earliest' | 'latest' | { readonly timestamp: number }
 
+/** The first version of ListOffsets with an isolation level. */
+const ISOLATION_VERSION = 2
+
 /** The part of a topic's metadata that identifies its partition leaders. */
 interface TopicLeaders {
   readonly name: string | null
@@ -30,32 +36,48 @@ interface TopicLeaders {
 
 /**
  * Looks up offsets by timestamp or by EARLIEST, LATEST or LAST_STABLE, and returns them by topic
- * and partition. Partitions that have no leader or return an error are omitted.
+ * and partition. A partition is omitted, and its offset is unknown, if it has no leader in `topics`
+ * or still has an error after the retries, which `timeoutMs` limits.
  */
 export async function topicOffsets(
   client: Client,
   topics: readonly TopicLeaders[],
   place: number | typeof LAST_STABLE,
+  timeoutMs?: number,
 ): Promise<GroupOffsets> {
-  const requests = new Map<number, OffsetsQuery[]>()
-  for (const { name, partitions } of topics) {
-    for (const [to, led] of Map.groupBy(partitions, ({ leaderId }) => leaderId)) {
-      const indexes = led.map(({ partitionIndex }) => partitionIndex)
-      if (to >= 0) append(requests, to, { to, place, name: name!, partitions: indexes })
-    }
+  const send = async (to: number, own: readonly TopicPartition[]) => {
+    const queries = Array.from(numbersByTopic(own), ([name, partitions]) => ({
+      to,
+      place,
+      name,
+      partitions,
+    }))
+    return flatPartitions(await sendListOffsets(client, queries))
   }
   const found: GroupOffsets = new Map()
-  await Promise.all(
-    Array.from(requests.values(), async (queries) => {
-      for (const { name, partitions } of await sendListOffsets(client, queries)) {
-        const offsets = getOrCreate(found, name, () => new Map<number, number>())
-        for (const { partitionIndex, errorCode, offset } of partitions) {
-          if (errorCode === errors.NONE) offsets.set(partitionIndex, offset)
-        }
-      }
-    }),
-  )
+  const results = await sendForPartitions(client, flatPartitions(topics), send, timeoutMs)
+  for (const { topic, partition, errorCode, offset } of results.values()) {
+    const offsets = getOrCreate(found, topic, () => new Map<number, number>())
+    if (errorCode === errors.NONE) offsets.set(partition, offset)
+  }
   return found
+}
+
+/** Like `topicOffsets`, but rejects with KafkaError if the offset of any partition is unknown. */
+export async function allOffsets(
+  client: Client,
+  topics: readonly TopicLeaders[],
+  place: number | typeof LAST_STABLE,
+): Promise<GroupOffsets> {
+  const found = await topicOffsets(client, topics, place)
+  for (const { topic, partition } of flatPartitions(topics))
+    if (found.get(topic)?.has(partition) !== true) throw unknownOffsetError({ topic, partition })
+  return found
+}
+
+export function unknownOffsetError(place: TopicPartition): KafkaError {
+  const what = `No leader returned the offsets of ${formatTopicPartition(place)}`
+  return new KafkaError(errors.LEADER_NOT_AVAILABLE, what)
 }
 
 export interface OffsetsQuery {
@@ -96,7 +118,10 @@ export async function sendListOffsets(
     name,
     partitions: partitions.map((partitionIndex) => ({ partitionIndex, timestamp })),
   }))
-  const isolationLevel = place === LAST_STABLE ? 1 : 0
+  const link = await client.link(to)
+  // A broker without isolation levels has no transactions, so its whole log is stable.
+  const hasIsolation = (link.version(ListOffsets) ?? 0) >= ISOLATION_VERSION
+  const isolationLevel = place === LAST_STABLE && hasIsolation ? 1 : 0
   const draft = { replicaId: -1, isolationLevel, topics, timeoutMs: client.requestTimeoutMs }
-  return (await client.send(ListOffsets, draft, { to })).topics
+  return (await link.call({ api: ListOffsets, draft })).topics
 }

@@ -16,6 +16,7 @@ import { offsetsFromLeaders, type OffsetsQuery, sendListOffsets } from './topic-
 import { byTopic, type TopicPartition } from '../topic-partition.ts'
 import type { AdminResult } from './requests.ts'
 import { createTopics, type NewTopic } from './topics.ts'
+import { fetchMetadata } from './retries.ts'
 
 interface OutgoingBatch extends TopicPartition {
   readonly to: number
@@ -48,11 +49,11 @@ export class TopicRequests {
   constructor(client: Client) {
     this.client = client
     this.#metadata = merging(client, async (names: readonly string[]) => {
-      await client.retry(() => client.metadata([...new Set(names)]))
+      await fetchMetadata(client, [...new Set(names)])
       return names.map(() => undefined)
     })
     this.#brokerCount = merging(client, async (calls) => {
-      const { brokers } = await client.metadata([])
+      const { brokers } = await fetchMetadata(client, [])
       return calls.map(() => brokers.length)
     })
     this.#create = merging(client, async (topics: readonly NewTopic[]) =>

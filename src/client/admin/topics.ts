@@ -29,34 +29,40 @@ export interface NewTopic {
 
 /**
  * Creates topics. Resolves when the controller has responded, which may be shortly before the
- * brokers know about the new topics.
+ * brokers know about the new topics. With `mayExist`, the caller accepts TOPIC_ALREADY_EXISTS, so a
+ * request with an unknown outcome is repeated.
  */
 export function createTopics(
   client: Client,
   wanted: readonly NewTopic[],
-  { validateOnly = false } = {},
+  { validateOnly = false, mayExist = false } = {},
 ): Promise<readonly ResponseOf<typeof CreateTopics>['topics'][number][]> {
   const defaults = { numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }
   const all = wanted.map((topic) => ({ ...defaults, ...topic }))
-  return sendToController(client, all, async (to, topics) => {
-    const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly }
-    const link = await client.link(to)
-    const lacking = topics.find(
-      (one) =>
-        one.assignments.length === 0 && Math.min(one.numPartitions, one.replicationFactor) < 0,
-    )
-    if (
-      lacking !== undefined &&
-      (link.version(CreateTopics) ?? Infinity) < BROKER_DEFAULTS_VERSION
-    ) {
-      const why =
-        `Cannot create topic ${lacking.name} with the broker's default partition count or ` +
-        'replication factor, because the broker is older than Apache Kafka 2.4. Create the ' +
-        'topic with explicit values'
-      throw new ClientError('UNSUPPORTED_VERSION', why)
-    }
-    return (await link.call({ api: CreateTopics, draft })).topics
-  })
+  return sendToController(
+    client,
+    all,
+    async (to, topics) => {
+      const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly }
+      const link = await client.link(to)
+      const lacking = topics.find(
+        (one) =>
+          one.assignments.length === 0 && Math.min(one.numPartitions, one.replicationFactor) < 0,
+      )
+      if (
+        lacking !== undefined &&
+        (link.version(CreateTopics) ?? Infinity) < BROKER_DEFAULTS_VERSION
+      ) {
+        const why =
+          `Cannot create topic ${lacking.name} with the broker's default partition count or ` +
+          'replication factor, because the broker is older than Apache Kafka 2.4. Create the ' +
+          'topic with explicit values'
+        throw new ClientError('UNSUPPORTED_VERSION', why)
+      }
+      return (await link.call({ api: CreateTopics, draft })).topics
+    },
+    validateOnly || mayExist,
+  )
 }
 
 /**
@@ -69,14 +75,16 @@ export async function ensureTopics(
   { mayExist = true } = {},
 ): Promise<string[]> {
   if (topics.length === 0) return []
-  return (await createTopics(client, topics)).flatMap(({ name, errorCode, errorMessage }) => {
-    if (errorCode === errors.NONE) return name
-    if (mayExist && errorCode === errors.TOPIC_ALREADY_EXISTS) return []
-    throw new KafkaError(
-      errorCode,
-      `create topic ${name}${errorMessage ? ` (${errorMessage})` : ''}`,
-    )
-  })
+  return (await createTopics(client, topics, { mayExist })).flatMap(
+    ({ name, errorCode, errorMessage }) => {
+      if (errorCode === errors.NONE) return name
+      if (mayExist && errorCode === errors.TOPIC_ALREADY_EXISTS) return []
+      throw new KafkaError(
+        errorCode,
+        `create topic ${name}${errorMessage ? ` (${errorMessage})` : ''}`,
+      )
+    },
+  )
 }
 
 /** Converts settings to the `configs` of a new topic. */
@@ -89,9 +97,12 @@ export function configsOf(
 /** Deletes those of the topics that exist. Rejects with KafkaError if one cannot be deleted. */
 export async function removeTopics(client: Client, names: readonly string[]): Promise<void> {
   if (names.length === 0) return
-  for (const { name, errorCode } of await deleteTopics(client, names)) {
+  for (const { name, errorCode, errorMessage } of await deleteTopics(client, names)) {
     if (errorCode !== errors.NONE && errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION)
-      throw new KafkaError(errorCode, `Failed to delete topic ${name}`)
+      throw new KafkaError(
+        errorCode,
+        `Failed to delete topic ${name}${errorMessage ? ` (${errorMessage})` : ''}`,
+      )
   }
 }
 
@@ -100,12 +111,17 @@ export function deleteTopics(
   names: readonly string[],
 ): Promise<readonly TopicResult[]> {
   const all = names.map((name) => ({ name, topicId: ZERO_UUID }))
-  return sendToController(client, all, async (to, topics) => {
-    const topicNames = topics.map(({ name }) => name)
-    const draft = { topics, topicNames, timeoutMs: client.requestTimeoutMs }
-    const { responses } = await client.send(DeleteTopics, draft, { to })
-    return responses.map((response) => ({ ...response, name: response.name ?? '' }))
-  })
+  return sendToController(
+    client,
+    all,
+    async (to, topics) => {
+      const topicNames = topics.map(({ name }) => name)
+      const draft = { topics, topicNames, timeoutMs: client.requestTimeoutMs }
+      const { responses } = await client.send(DeleteTopics, draft, { to })
+      return responses.map((response) => ({ ...response, name: response.name ?? '' }))
+    },
+    false,
+  )
 }
 
 /** Increases the number of partitions of each topic to `count`. */
@@ -116,8 +132,13 @@ export function increasePartitions(
   { assignments = null as { brokerIds: number[] }[] | null, validateOnly = false } = {},
 ): Promise<readonly TopicResult[]> {
   const all = names.map((name) => ({ name, count, assignments }))
-  return sendToController(client, all, async (to, topics) => {
-    const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly }
-    return (await client.send(CreatePartitions, draft, { to })).results
-  })
+  return sendToController(
+    client,
+    all,
+    async (to, topics) => {
+      const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly }
+      return (await client.send(CreatePartitions, draft, { to })).results
+    },
+    validateOnly,
+  )
 }

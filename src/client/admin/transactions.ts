@@ -8,12 +8,25 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { Client } from '../client.ts'
 import { Coordinator } from '../connection/coordinator.ts'
 import { KafkaError } from '../errors.ts'
-import { eachPartition, formatTopicPartition, numbersByTopic } from '../topic-partition.ts'
+import {
+  eachPartition,
+  formatTopicPartition,
+  numbersByTopic,
+  type TopicPartition,
+} from '../topic-partition.ts'
 import { type Completeness, flatPartitions, sendToAllNodes } from './requests.ts'
+import { fetchMetadata, sendAdmin, sendForPartitions } from './retries.ts'
+import { temporaryErrorIn } from '../temporary-errors.ts'
 
 export type DescribedTransaction = ResponseOf<
   typeof DescribeTransactions
 >['transactionStates'][number]
+
+type Producers = TopicPartition &
+  Pick<
+    ResponseOf<typeof DescribeProducers>['topics'][number]['partitions'][number],
+    'errorCode' | 'activeProducers'
+  >
 
 const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 
@@ -32,7 +45,8 @@ export async function listTransactions(
     const { errorCode, transactionStates } = await client.send(ListTransactions, draft, { to })
     const transactionalIds = transactionStates.map(({ transactionalId }) => transactionalId)
     if (transactionalIds.length === 0) return { errorCode, transactionStates: [] }
-    return { ...(await client.send(DescribeTransactions, { transactionalIds }, { to })), errorCode }
+    const described = await client.send(DescribeTransactions, { transactionalIds }, { to })
+    return { ...described, errorCode: errorCode || temporaryErrorIn(described) }
   })
   return responses
     .flatMap(({ response }): readonly DescribedTransaction[] => response.transactionStates)
@@ -50,7 +64,6 @@ export async function describeTransaction(
   const draft = { transactionalIds: [transactionalId] }
   const response = await new Coordinator(client, 'transaction', transactionalId).request({
     send: (to) => client.send(DescribeTransactions, draft, { to }),
-    errorOf: ({ transactionStates }) => transactionStates[0]?.errorCode,
   })
   const [found] = response.transactionStates
   if (found?.errorCode === errors.NONE) return found
@@ -97,33 +110,46 @@ async function initProducer(
 }
 
 /**
- * Returns the first offset of each open transaction in these partitions, keyed by
- * `TOPIC PARTITION PRODUCER_ID`. Partitions whose leader does not respond are omitted.
+ * Returns the first offset of each open transaction in these partitions, by `formatTopicPartition`
+ * and producer ID. A partition is omitted if its leader has not described it.
  */
 export async function transactionStarts(
   client: Client,
   wanted: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
-): Promise<ReadonlyMap<string, number>> {
-  const starts = new Map<string, number>()
+): Promise<ReadonlyMap<string, ReadonlyMap<number, number>>> {
+  const starts = new Map<string, Map<number, number>>()
   if (wanted.length === 0) return starts
   const keys = new Set(eachPartition(wanted).map(formatTopicPartition))
-  const metadata = await client.metadata([...new Set(wanted.map(({ topic }) => topic))])
+  const metadata = await fetchMetadata(client, [...new Set(wanted.map(({ topic }) => topic))])
   const led = flatPartitions(metadata.topics).filter(
     (one) => one.leaderId >= 0 && keys.has(formatTopicPartition(one)),
   )
-  const byLeader = Map.groupBy(led, ({ leaderId }) => leaderId)
-  const responses = Array.from(byLeader, ([to, own]) => {
-    const topics = Array.from(numbersByTopic(own), ([name, partitionIndexes]) => ({
-      name,
-      partitionIndexes,
-    }))
-    return client.send(DescribeProducers, { topics }, { to }).catch(() => undefined)
-  })
-  const all: (ResponseOf<typeof DescribeProducers> | undefined)[] = await Promise.all(responses)
-  const described = all.flatMap((response) => response?.topics ?? [])
-  for (const { topic, partition, activeProducers } of flatPartitions(described)) {
-    for (const { producerId, currentTxnStartOffset: offset } of activeProducers)
-      if (offset >= 0) starts.set(`${topic} ${partition} ${producerId}`, offset)
+  const results = await sendForPartitions(
+    client,
+    led,
+    async (to, own): Promise<readonly Producers[]> => {
+      const topics = Array.from(numbersByTopic(own), ([name, partitionIndexes]) => ({
+        name,
+        partitionIndexes,
+      }))
+      const response: ResponseOf<typeof DescribeProducers> | undefined = await sendAdmin(
+        client,
+        DescribeProducers,
+        { topics },
+        { to, errorOf: () => errors.NONE },
+      ).catch(() => undefined)
+      if (response !== undefined) return flatPartitions(response.topics)
+      return own.map((one) => ({
+        ...one,
+        errorCode: errors.UNKNOWN_SERVER_ERROR,
+        activeProducers: [],
+      }))
+    },
+  )
+  for (const [key, { errorCode, activeProducers }] of results) {
+    if (errorCode !== errors.NONE) continue
+    const open = activeProducers.filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0)
+    starts.set(key, new Map(open.map((one) => [one.producerId, one.currentTxnStartOffset])))
   }
   return starts
 }

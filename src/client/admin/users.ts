@@ -13,6 +13,7 @@ import {
   type ScramMechanism,
 } from '../../security/scram.ts'
 import { type AdminResult, firstFailure } from './requests.ts'
+import { requireWhole, sendAdmin } from './retries.ts'
 
 const SALT_BYTES = 20
 export const SCRAM_MECHANISMS = Object.keys(SCRAM_TYPES) as readonly ScramMechanism[]
@@ -28,8 +29,8 @@ export interface CredentialChange {
 /** Describes the user `name`, or all users. Users without credentials are omitted. */
 export async function describeUsers(client: Client, name?: string) {
   const draft = { users: name === undefined ? null : [{ name }] }
-  const { results, ...result } = await client.send(DescribeUserScramCredentials, draft)
-  const users = results
+  const { results, ...result } = await sendAdmin(client, DescribeUserScramCredentials, draft)
+  const users = requireWhole(results, 'Failed to describe users')
     .filter(({ errorCode }) => errorCode === errors.NONE)
     .map(({ user, credentialInfos }) => ({
       user,
@@ -57,7 +58,12 @@ export async function alterCredentials(
       upsertions.push({ ...credential, iterations, salt, saltedPassword: salted })
     }
   }
-  const { results } = await client.send(AlterUserScramCredentials, { deletions, upsertions })
+  const { results } = await sendAdmin(
+    client,
+    AlterUserScramCredentials,
+    { deletions, upsertions },
+    { isOnce: deletions.length > 0 },
+  )
   return firstFailure(results)
 }
 

@@ -5,6 +5,7 @@ import { COORDINATOR_TYPE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Client } from '../client.ts'
 import { KafkaError } from '../errors.ts'
+import { isTemporary, temporaryErrorIn } from '../temporary-errors.ts'
 
 /** The first version of FindCoordinator that accepts a list of keys. */
 const FIRST_BATCHED_VERSION = 4
@@ -26,10 +27,10 @@ export interface CoordinatorOptions {
 export interface CoordinatorRequest<Response> {
   /** Sends the request to the given broker. It is called again for each attempt. */
   readonly send: (to: number) => Promise<Response>
-  /** Extracts the error code that determines whether the request is retried. */
-  readonly errorOf: (response: Response) => number | undefined
+  /** Returns the code that decides about a retry. Default: the first temporary one. */
+  readonly errorOf?: (response: Response) => number | undefined
   /**
-   * Additional error codes to retry, such as CONCURRENT_TRANSACTIONS. Coordinator errors are always
+   * Additional error codes to retry, such as CONCURRENT_TRANSACTIONS. Temporary errors are always
    * retried.
    */
   readonly retries?: readonly number[]
@@ -72,14 +73,14 @@ export class Coordinator {
   }
 
   /**
-   * Sends a request to the coordinator and retries it while the coordinator is moving or loading,
-   * or after a lost connection. The request must therefore be safe to repeat. When `patienceMs` has
+   * Sends a request to the coordinator and retries it after a temporary error
+   * or a lost connection. The request must therefore be safe to repeat. When `patienceMs` has
    * elapsed, returns the last response or throws the last error. The caller must check the response
    * for other error codes.
    */
   async request<Response>({
     send,
-    errorOf,
+    errorOf = temporaryErrorIn,
     retries = [],
   }: CoordinatorRequest<Response>): Promise<Response> {
     const backoff = this.#backoff()
@@ -89,7 +90,7 @@ export class Coordinator {
         const response = await send(to)
         const code = errorOf(response) ?? errors.NONE
         if (COORDINATOR_ERRORS.has(code)) this.invalidate()
-        const isRetriable = COORDINATOR_ERRORS.has(code) || retries.includes(code)
+        const isRetriable = isTemporary(code) || retries.includes(code)
         if (!isRetriable || !(await backoff.wait())) return response
       } catch (error) {
         this.invalidate()

@@ -300,13 +300,13 @@ export async function leaveGroup(
     memberId,
     instanceId: groupInstanceId = null,
   }: { readonly groupId: string; readonly memberId: string; readonly instanceId?: string | null },
-): Promise<void> {
+): Promise<{ readonly errorCode: number }> {
   const link = await client.link(to)
   const takesMany = (link.version(LeaveGroup) ?? 0) >= BATCHED_LEAVE_VERSION
   const draft = takesMany
     ? { groupId, members: [{ memberId, groupInstanceId }] }
     : { groupId, memberId }
-  await link.call({ api: LeaveGroup, draft })
+  return link.call({ api: LeaveGroup, draft })
 }
 
 function isRetriable(errorCode: number): boolean {

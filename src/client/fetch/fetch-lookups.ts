@@ -11,6 +11,9 @@ import { LAST_STABLE, type StartingPoint, topicOffsets } from '../admin/topic-of
 import { byTopic, formatTopicPartition, type TopicPartition } from '../topic-partition.ts'
 import { type TopicStatus, TopicTracker } from '../connection/topic-tracker.ts'
 
+/** The fetcher repeats a lookup itself, and reads the other partitions in the meantime. */
+const NO_RETRIES = 0
+
 export interface LookupOptions {
   /**
    * Returns the auto.offset.reset policy whenever a partition needs one. Returning undefined means
@@ -196,11 +199,16 @@ export class FetchLookups {
     try {
       // Look up the end offset first, so that the timestamp lookup finds any record that arrives in
       // between.
-      const edges = await topicOffsets(this.#client, topics, start === 'earliest' ? EARLIEST : end)
+      const edges = await topicOffsets(
+        this.#client,
+        topics,
+        start === 'earliest' ? EARLIEST : end,
+        NO_RETRIES,
+      )
       const byTime =
         typeof start === 'string'
           ? edges
-          : await topicOffsets(this.#client, topics, start.timestamp)
+          : await topicOffsets(this.#client, topics, start.timestamp, NO_RETRIES)
       for (const state of states) {
         const found = byTime.get(state.topic)?.get(state.partition)
         const offset = found === -1 ? edges.get(state.topic)?.get(state.partition) : found

@@ -20,7 +20,7 @@ import {
 } from '../../../src/addons/console/records.ts'
 import { planReset } from '../../../src/addons/console/reset.ts'
 import { runSearch, search } from '../../../src/addons/console/search.ts'
-import { emptyTopic, getTopicStats } from '../../../src/addons/console/topics.ts'
+import { describeTopic, emptyTopic, getTopicStats } from '../../../src/addons/console/topics.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { record } from './console-harness.ts'
@@ -173,16 +173,17 @@ test('an offset reset skips the leaderless partition', async () => {
   })
 })
 
-test('reports no total log end offset if a partition is offline', async () => {
+test('reports no total of records or log end offsets if a partition is offline', async () => {
   const { records, ends } = await run(getTopicStats(around, { topics: ['t'] }))
-  expect({ records, ends }).toEqual({ records: [1], ends: [null] })
+  expect({ records, ends }).toEqual({ records: [null], ends: [null] })
 })
 
 test('emptying a topic deletes nothing if a partition has no leader', async () => {
   await expect(run(emptyTopic(around, { topic: 't' }))).rejects.toThrow(
     'Partition 1 of t has no leader',
   )
-  expect((await run(getTopicStats(around, { topics: ['t'] }))).records).toEqual([1])
+  const { partitions } = await run(describeTopic(around, { topic: 't' }))
+  expect(partitions[0]).toMatchObject({ start: 0, end: 1 })
 })
 
 test('reports a write to the leaderless partition as not written', async () => {

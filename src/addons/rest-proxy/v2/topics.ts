@@ -9,6 +9,7 @@ import { hasSchema, plainBytes } from '../payloads.ts'
 import { KAFKA_FAILED, NOT_AUTHORIZED, KAFKA_RETRIABLE } from '../errors.ts'
 import type { Sent } from '../sender.ts'
 import { formatsIn, mediaTypeOf, V2_FORMATS, type V2Format } from './media-types.ts'
+import { fetchMetadata } from '../../../client/admin/retries.ts'
 
 const RECORDS_PER_TICK = 500
 const NO_TOPIC = 40401
@@ -18,11 +19,11 @@ export const TOPIC_ROUTES: Routes = {
   'GET /': () => json({}),
   'POST /': () => json({}),
   'GET /brokers': async ({ client }) => {
-    const { brokers } = await client.metadata([])
+    const { brokers } = await fetchMetadata(client, [])
     return json({ brokers: brokers.map(({ nodeId }) => nodeId).toSorted((a, b) => a - b) })
   },
   'GET /topics': async ({ client }) => {
-    const { topics } = await client.metadata(null)
+    const { topics } = await fetchMetadata(client, null)
     return json(topics.flatMap(({ name, isInternal }) => (isInternal ? [] : [name!])).toSorted())
   },
   'GET /topics/{topic}': async ({ client }, name) => {

@@ -4,11 +4,12 @@ import { json, type ServedResponse } from '../../../net/rest/exchange.ts'
 import { byText, type Call, reject } from '../call.ts'
 import { Cluster, type ClusterRoutes, listOf } from './resources.ts'
 import { replicaOf } from './topics.ts'
+import { fetchMetadata } from '../../../client/admin/retries.ts'
 
 type Broker = ClusterMetadata['brokers'][number]
 
 export const CLUSTER_ROUTES: ClusterRoutes = {
-  'GET /': async ({ client, cluster }) => json(clusterOf(cluster, await client.metadata([]))),
+  'GET /': async ({ client, cluster }) => json(clusterOf(cluster, await fetchMetadata(client, []))),
   'GET /brokers': async (call) => {
     const brokers = (await brokersOf(call)).map((broker) => brokerOf(call.cluster, broker))
     return listOf(call, 'Broker', brokers)
@@ -17,7 +18,7 @@ export const CLUSTER_ROUTES: ClusterRoutes = {
     json(brokerOf(call.cluster, await requireBroker(call, id))),
   'GET /brokers/{id}/partition-replicas': async (call, id) => {
     const { nodeId } = await requireBroker(call, id)
-    const { topics } = await call.client.metadata(null)
+    const { topics } = await fetchMetadata(call.client, null)
     const replicas = topics.toSorted(byText(({ name }) => name!)).flatMap(({ name, partitions }) =>
       partitions
         .filter(({ replicaNodes }) => replicaNodes.includes(nodeId))
@@ -29,13 +30,13 @@ export const CLUSTER_ROUTES: ClusterRoutes = {
 }
 
 export async function listClusters(call: Call): Promise<ServedResponse> {
-  const metadata = await call.client.metadata([])
+  const metadata = await fetchMetadata(call.client, [])
   const cluster = new Cluster(call.base, metadata.clusterId ?? '')
   return listOf(call, 'Cluster', [clusterOf(cluster, metadata)])
 }
 
 export async function brokersOf({ client }: Call): Promise<Broker[]> {
-  return (await client.metadata([])).brokers.toSorted((a, b) => a.nodeId - b.nodeId)
+  return (await fetchMetadata(client, [])).brokers.toSorted((a, b) => a.nodeId - b.nodeId)
 }
 
 export async function requireBroker(call: Call, id: string): Promise<Broker> {

@@ -8,6 +8,7 @@ import { changeConfigs, configsOf } from '../configs.ts'
 import { Fields } from '../fields.ts'
 import { brokersOf, requireBroker } from './clusters.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
+import { fetchMetadata } from '../../../client/admin/retries.ts'
 
 /** The configuration sources, indexed by their number in DescribeConfigs. */
 const SOURCES = [
@@ -23,7 +24,7 @@ const ALL_BROKERS: ConfigOwner = { kind: 'broker', name: '' }
 
 export const CONFIG_ROUTES: ClusterRoutes = {
   'GET /topics/-/configs': async (call) => {
-    const { topics } = await call.client.metadata(null)
+    const { topics } = await fetchMetadata(call.client, null)
     const names = topics.flatMap(({ name, isInternal }) => (isInternal ? [] : [name!])).toSorted()
     const owners = names.map((name) => ({ kind: 'topic' as const, name }))
     return listOf(call, 'TopicConfig', await listConfigs(call, owners))

@@ -18,6 +18,7 @@ import { byText, reject } from '../call.ts'
 import { listGroups } from '../../../client/admin/groups.ts'
 import { groupProgress, offsetLag } from '../../../client/admin/lag.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
+import { unknownOffsetError } from '../../../client/admin/topic-offsets.ts'
 
 type Group = DescribedGroup & { readonly coordinator: number }
 
@@ -130,8 +131,9 @@ async function lagsOf(call: ClusterCall, id: string): Promise<Lag[]> {
     ),
   )
   const rows = await groupProgress(client, { group: id, type }, [], LAST_STABLE)
-  const lags = rows.flatMap(({ topic, partition, position, end }) => {
-    if (position === undefined || end === undefined) return []
+  const lags = rows.flatMap(({ topic, partition, position, end, isDeleted }) => {
+    if (position === undefined || isDeleted) return []
+    if (end === undefined) throw unknownOffsetError({ topic, partition })
     const current = position.offset
     const owner = owners.get(formatTopicPartition({ topic, partition }))
     return { topic, partition, current, end, lag: Math.max(0, offsetLag(current, end)), owner }

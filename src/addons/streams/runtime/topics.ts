@@ -128,6 +128,6 @@ export async function purge(
   before: number,
 ): Promise<void> {
   const found = await client.topic(topic)
-  const to = found.partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? 'any'
+  const to = found.partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? -1
   await deleteRecordsAt(client, to, [{ topic, partition, offset: before }])
 }

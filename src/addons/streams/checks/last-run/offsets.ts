@@ -7,7 +7,7 @@
 // without records cannot repeat any, so it needs no offset, unless its topic was recreated.
 import { errors } from '../../../../../protocol/errors.ts'
 import { fetchStableOffsets } from '../../../../client/admin/group-offsets.ts'
-import { type Client, hasCode, LATEST, topicOffsets } from '../../../../client/index.ts'
+import { type Client, hasCode, LATEST } from '../../../../client/index.ts'
 import { checksumOf, parseMetadata } from '../../runtime/commit-metadata.ts'
 import { findRecord } from '../../runtime/evidence.ts'
 import { listOf } from '../../runtime/waits.ts'
@@ -15,6 +15,7 @@ import { findGroup } from '../../../../client/admin/groups.ts'
 import { Coordinator } from '../../../../client/connection/coordinator.ts'
 import { type Change, commitsOf, type Comparison } from './comparison.ts'
 import { hadOffset, storesOfRecreated, storesOnlyOf } from './missing-offsets.ts'
+import { allOffsets } from '../../../../client/admin/topic-offsets.ts'
 
 interface MovedOffsets {
   readonly cause: string
@@ -56,7 +57,7 @@ async function nameOf(
     .map((store) => names.changelog(store))
     .filter((one) => !planner.isNew(one))
   const found = await Promise.all(changelogs.map((changelog) => client.topic(changelog)))
-  const ends = await topicOffsets(client, found, LATEST)
+  const ends = await allOffsets(client, found, LATEST)
   const numbers = [
     ...[...ends.values()].flatMap((partitions) => [...partitions.values()]),
     ...Array.from(committed.get(topic)?.values() ?? [], ({ offset }) => offset),
@@ -144,7 +145,7 @@ async function usedInputsWithoutOffsets(comparison: Comparison): Promise<string[
   const { client, planner, committed, layouts } = comparison
   const inputs = [...layouts.keys()].filter((one) => !committed.has(one) && !planner.isNew(one))
   const found = await Promise.all(inputs.map((input) => client.topic(input)))
-  const ends = await topicOffsets(client, found, LATEST)
+  const ends = await allOffsets(client, found, LATEST)
   return inputs.filter((input) => [...(ends.get(input)?.values() ?? [])].some((end) => end > 0))
 }
 
