@@ -15,6 +15,7 @@ import * as offsets from '../../src/client/admin/group-offsets.ts'
 import * as groups from '../../src/client/admin/groups.ts'
 import { groupProgress, logBounds } from '../../src/client/admin/lag.ts'
 import * as logDirs from '../../src/client/admin/log-dirs.ts'
+import { logEndOffsets } from '../../src/client/admin/log-end-offsets.ts'
 import * as partitions from '../../src/client/admin/partitions.ts'
 import { fetchPositions, groupPositions } from '../../src/client/admin/positions.ts'
 import * as quorum from '../../src/client/admin/quorum.ts'
@@ -183,6 +184,7 @@ export const READS: Readonly<Record<string, Scenario>> = {
       ),
     unknown: [undefined, undefined],
   },
+  logEndOffsets: { run: (client) => logEndOffsets(client, 't', [0]) },
   peekMetadata: { run: (client) => cluster.peekMetadata(client, ['t']) },
   replicasOn: { run: (client, topic) => logDirs.replicasOn(client, 1, [topic]) },
   targetOffsets: {

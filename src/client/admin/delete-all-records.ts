@@ -31,11 +31,8 @@ export async function deleteAllRecords(
   client: Client,
   name: string,
 ): Promise<FailedDeletion | undefined> {
-  return (
-    await emptyTopics(client, [
-      await persist(client, () => client.topic(name), { errorOf: () => errors.NONE }),
-    ])
-  ).get(name)
+  const topic = await persist(client, () => client.topic(name), { errorOf: () => errors.NONE })
+  return (await emptyTopics(client, [topic])).get(name)
 }
 
 /**
