@@ -229,7 +229,7 @@ test.each([
   })
   await fail('a', 'b')
   const acl = {
-    resourceType: RESOURCE_TYPES.indexOf(type),
+    resourceType: RESOURCE_TYPES.findIndex((one) => one === type),
     resourceName,
     principal: 'User:*',
     host: '*',
