@@ -143,6 +143,22 @@ describe('PUBACK with "quota exceeded"', () => {
   })
 })
 
+test.each([
+  [1, true],
+  [1, false],
+  [2, true],
+])('each topic ends with its newest value after %i lost PUBACKs (5: %s)', async (lost, isFive) => {
+  const on = await prepare(isFive)
+  let attempts = 0
+  on.mqtt.reasonOf = (payload) => {
+    on.mqtt.acknowledges = payload === '4' && ++attempts <= lost ? 0 : 1
+    return 0
+  }
+  on.start()
+  await on.pass(lost * 20_000)
+  await on.expectComplete()
+})
+
 test.each([0x80, 0x83, 0x87, 0x90, 0x99])('PUBACK with code %i is final', async (code) => {
   const on = await prepare()
   on.mqtt.reasonOf = (payload) => (payload === '4' ? code : 0)

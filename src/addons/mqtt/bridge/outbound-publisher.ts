@@ -5,7 +5,7 @@
 //
 // After a PUBACK with a temporary reason code, that message and all later ones are published again.
 // This includes the later ones that the broker has accepted, because each MQTT topic must end with
-// its newest value.
+// its newest value. The same follows a message that is resent because its PUBACK was lost.
 import type { Alarm } from '../../../../base/clock.ts'
 import { Backoff } from '../../../../base/retry.ts'
 import { errors } from '../../../../protocol/errors.ts'
@@ -79,6 +79,8 @@ interface Outgoing {
   isSent?: boolean
   /** The PUBACK of the current attempt. */
   response?: Puback | undefined
+  /** True if it was accepted, but an earlier message on its MQTT topic is resent after that. */
+  isOverwritten?: boolean
 }
 
 interface Puback {
@@ -181,11 +183,31 @@ export class OutboundPublisher {
       this.#link = link
       this.#connectedAt = clock.monotonic()
       this.#window.reopen(windowSize)
+      this.#noteLostResponses()
       this.#sendUnsent()
     }
     if (this.#poisonDetector.isOnTrial())
       this.#quietTimer = clock.at(clock.monotonic() + QUIET_MS, () => use(1))
     else use(link.receiveMaximum)
+  }
+
+  /** Finds the messages that are about to be resent after later ones have had their PUBACKs. */
+  #noteLostResponses(): void {
+    const resentTopics = new Set<string>()
+    let lastAnswered = -1
+    const sent = [...this.#sent]
+    for (const [index, outgoing] of sent.entries()) {
+      if (outgoing.response === undefined) {
+        resentTopics.add(outgoing.topic)
+        continue
+      }
+      lastAnswered = index
+      if (!resentTopics.has(outgoing.topic) || isFailure(outgoing.response.reasonCode)) continue
+      outgoing.isOverwritten = true
+      this.#allowance = 0
+    }
+    // These hold back the later ones, and their PUBACKs can be lost again.
+    for (const outgoing of sent.slice(0, lastAnswered + 1)) outgoing.checks = 0
   }
 
   hasUnacknowledged(): boolean {
@@ -202,8 +224,9 @@ export class OutboundPublisher {
   }
 
   /**
-   * Called at intervals while the broker responds. Returns true, once for each message, if its
-   * PUBACK is overdue. Mosquitto discards a PUBACK like any other packet for a slow reader.
+   * Called at intervals while the broker responds. Returns true if a PUBACK is overdue: once for
+   * each message, or for each attempt if a later message has had its PUBACK. Mosquitto discards a
+   * PUBACK like any other packet for a slow reader.
    */
   isOverdue(): boolean {
     const [oldest] = this.#window.items.values()
@@ -252,7 +275,7 @@ export class OutboundPublisher {
     for (const outgoing of this.#sent) {
       const { response } = outgoing
       if (response === undefined) return
-      if (isTemporary(response.reasonCode)) {
+      if (isTemporary(response.reasonCode) || outgoing.isOverwritten === true) {
         if (this.#window.items.size === 0) this.#retryLater(response)
         return
       }
@@ -286,8 +309,10 @@ export class OutboundPublisher {
     for (const outgoing of this.#sent) {
       outgoing.response = undefined
       outgoing.isSent = false
+      outgoing.isOverwritten = false
       outgoing.checks = 0
-      if (outgoing.wait !== undefined) outgoing.wait.cause = cause
+      if (outgoing.wait !== undefined && isFailure(rejection.reasonCode))
+        outgoing.wait.cause = cause
     }
     this.#unsent = [...this.#sent, ...this.#unsent]
     this.#sent.clear()
