@@ -176,6 +176,7 @@ export const LAYERS: Record<string, readonly string[]> = {
     'protocol',
     'src/client',
     'src/addons/record-files/key-placement.ts',
+    'src/broker/controller/topic-name.ts',
   ],
   'src/addons/record-files': [
     'base',

@@ -150,10 +150,10 @@ export function obstacleOf(
 ): keyof typeof OBSTACLES | undefined {
   if (headers.some(({ key }) => key === AGGREGATED_HEADER)) return 'aggregated'
   if (!isEmpty) return undefined
-  // A share group copies the record only on request, and a failed punctuator has no input.
+  // A share group copies the record only on request. Kafka Streams has no input in a punctuator,
+  // and has released it by the time that a write fails.
   const prefix = lastConventions(headers)[0]?.prefix
-  const hasNoInput = prefix === '__streams.errors.' && originOf(headers) === undefined
-  return prefix === '__dlq.errors.' || hasNoInput ? 'no-copy' : undefined
+  return prefix === '__dlq.errors.' || prefix === '__streams.errors.' ? 'no-copy' : undefined
 }
 
 const decoder = new TextDecoder()

@@ -1,6 +1,7 @@
 // Reads the dead letters of a topic, and decides where each goes and whether it has been there.
 import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
+import { invalidTopicName } from '../../broker/controller/topic-name.ts'
 import { recreatedError } from '../../client/errors.ts'
 import { type Client, consume, type ConsumedRecord, EARLIEST, hasCode } from '../../client/index.ts'
 import { LAST_STABLE, listOffsets, type Partitioner } from '../../client/index.ts'
@@ -135,6 +136,8 @@ export class DeadLetters {
     const { topic, codecs, partitioner, signal, onRead } = this.#query
     const client = this.#client
     const problem = (text: string): Problem => ({ kind: 'no-target', text })
+    if (invalidTopicName(name) !== undefined)
+      return problem('names a source that is not a valid topic name')
     if (name === topic) return problem(`would go to ${name}, which it is already in`)
     if (this.#targets.size >= MAX_TARGETS)
       return problem(`has another source than the first ${MAX_TARGETS}, which is the limit`)
@@ -143,9 +146,12 @@ export class DeadLetters {
       client.invalidateTopic(name)
       const onSearched = (count: number): void => onRead?.(name, count)
       const options = { client, codecs, proofId: this.proofId, partitioner, signal, onSearched }
-      target = new Target(await client.topic(name), options)
+      const found = await client.topic(name)
+      target = found.isInternal
+        ? problem(`would go to ${name}, which is internal`)
+        : new Target(found, options)
     } catch (error) {
-      if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION, errors.INVALID_TOPIC_EXCEPTION))
+      if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION))
         target = problem(`would go to ${name}, which does not exist`)
       else if (hasCode(error, errors.TOPIC_AUTHORIZATION_FAILED))
         target = problem(`would go to ${name}, which this user may not access`)

@@ -4,16 +4,18 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../../protocol/records/index.ts'
 import { decodedParts } from '../../client/fetch/completed-fetch.ts'
 import { type Client, EARLIEST, fetchBatches, hasCode, LATEST } from '../../client/index.ts'
-import { listOffsets, type TopicMetadata } from '../../client/index.ts'
+import { type ConsumedRecord, listOffsets, type TopicMetadata } from '../../client/index.ts'
 import { logEndOffsets } from '../../client/admin/log-end-offsets.ts'
 import { proofIn } from './proof.ts'
+
+type Inspect = (records: readonly DecodedRecord[]) => void
 
 export interface SearchContext {
   readonly client: Client
   readonly codecs: Codecs
   readonly topic: TopicMetadata
   readonly signal: AbortSignal | undefined
-  readonly onRecords: (records: readonly DecodedRecord[]) => void
+  readonly onRecords: Inspect
 }
 
 const LIMITS = { maxWaitMs: 0, maxBytes: 1 << 20, partitionMaxBytes: 1 << 20, committed: false }
@@ -27,8 +29,11 @@ export class PartitionSearch {
   #from: number
   /** The highest offset whose record was deleted or could not be read, or -1. */
   #lastMissing: number
-  /** Whether the offsets in the dead letters' headers are known to be those of this log. */
-  #isSameLog = false
+  /**
+   * The partitions of the dead letter topic that have had a dead letter from this log. Their later
+   * dead letters cannot be from an earlier log.
+   */
+  readonly #witnessed = new Set<number>()
 
   private constructor(context: SearchContext, partition: number, start: number, end: number) {
     this.#context = context
@@ -52,9 +57,11 @@ export class PartitionSearch {
   }
 
   /** Whether the search has covered every offset after the failed record's, if that is known. */
-  covers(failedOffset: number | null): boolean {
+  covers(letter: ConsumedRecord, failedOffset: number | null): boolean {
     if (this.#from <= this.#start) return true
-    return this.#isSameLog && failedOffset !== null && this.#from <= failedOffset
+    return (
+      this.#witnessed.has(letter.partition) && failedOffset !== null && this.#from <= failedOffset
+    )
   }
 
   /** Whether a record that was written after the failed one may be missing from the search. */
@@ -69,27 +76,38 @@ export class PartitionSearch {
    * older records are skipped. That needs the failed record as a witness, because the offsets of a
    * recreated topic start again.
    */
-  async cover(letter: DecodedRecord, failedOffset: number | null): Promise<void> {
+  async cover(letter: ConsumedRecord, failedOffset: number | null): Promise<void> {
     const isInLog = failedOffset !== null && failedOffset >= this.#start && failedOffset < this.#end
     if (!isInLog) return this.#extendTo(this.#start)
+    if (!this.#witnessed.has(letter.partition)) {
+      await this.#read(failedOffset, failedOffset + 1, (records) => {
+        const witness = records.find(({ offset }) => offset === failedOffset)
+        if (witness !== undefined && isSameRecord(witness, letter))
+          this.#witnessed.add(letter.partition)
+      })
+    }
+    if (!this.#witnessed.has(letter.partition)) return this.#extendTo(this.#start)
+    if (this.covers(letter, failedOffset)) return
     // Doubling the range keeps the searches few if the dead letters come in descending order.
-    const from = Math.max(this.#start, Math.min(failedOffset, 2 * this.#from - this.#end))
-    await this.#extendTo(from, (records) => {
-      const witness = records.find(({ offset }) => offset === failedOffset)
-      this.#isSameLog ||= witness !== undefined && isSameRecord(witness, letter)
-    })
-    if (!this.#isSameLog) await this.#extendTo(this.#start)
+    await this.#extendTo(Math.max(this.#start, Math.min(failedOffset, 2 * this.#from - this.#end)))
   }
 
   /** Passes every record of the partition to `inspect`, including those that were searched. */
-  searchAll(inspect: (records: readonly DecodedRecord[]) => void): Promise<void> {
+  searchAll(inspect: Inspect): Promise<void> {
     this.#from = this.#end
     return this.#extendTo(this.#start, inspect)
   }
 
-  async #extendTo(from: number, inspect?: (records: readonly DecodedRecord[]) => void) {
-    const { client, codecs, topic, signal, onRecords } = this.#context
-    const until = this.#from
+  async #extendTo(from: number, inspect?: Inspect): Promise<void> {
+    await this.#read(from, this.#from, (records) => {
+      this.#context.onRecords(records)
+      inspect?.(records)
+    })
+    this.#from = Math.min(this.#from, from)
+  }
+
+  async #read(from: number, until: number, inspect: Inspect): Promise<void> {
+    const { client, codecs, topic, signal } = this.#context
     const backoff = new Backoff(client.clock, { signal })
     const miss = (offset: number): void => {
       this.#lastMissing = Math.max(this.#lastMissing, offset)
@@ -107,16 +125,13 @@ export class PartitionSearch {
           // Compaction has removed some of the batch's records.
           if (!batch.isControl && batch.recordCount <= batch.lastOffsetDelta) miss(batch.lastOffset)
           at = Math.max(at, batch.nextOffset)
-          if (batch.isControl) continue
-          onRecords(records)
-          inspect?.(records)
+          if (!batch.isControl) inspect(records)
         }
         if (at > before) backoff.succeeded()
         else if (highWatermark > at) miss((at = highWatermark) - 1)
         else if (backoff.failingMs >= client.requestTimeoutMs) miss((at = until) - 1)
         else await backoff.wait()
       }
-      this.#from = from
     } catch (error) {
       if (!hasCode(error, errors.TOPIC_AUTHORIZATION_FAILED)) throw error
       miss(this.#end - 1)

@@ -52,7 +52,8 @@ export class Target {
     const partition = this.#ownPartition(origin)
     const search = partition === null ? undefined : this.#searches.get(partition)
     const { offset = null } = origin ?? {}
-    const isSearched = partition === null ? this.#hasGap !== undefined : search?.covers(offset)
+    const isSearched =
+      partition === null ? this.#hasGap !== undefined : search?.covers(letter, offset)
     if (!isSearched) return undefined
     if (this.#proven.has(letter)) return 'sent'
     return (search?.hasGapAfter(offset) ?? this.#hasGap) ? 'unknown' : 'new'

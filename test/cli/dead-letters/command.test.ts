@@ -188,6 +188,33 @@ test.each([
     'has no copy',
   ],
   [
+    'is of a record that Kafka Streams could not produce',
+    { value: null, headers: STREAMS },
+    [],
+    'has no copy',
+  ],
+  [
+    'names a topic with a line break',
+    { headers: streamsHeaders(0, 0, 'a\nb') },
+    [],
+    'not a valid topic name',
+    ['--to', 'orders'],
+  ],
+  [
+    'names a topic that no request can hold',
+    { headers: streamsHeaders(0, 0, 'a'.repeat(40_000)) },
+    [],
+    'not a valid topic name',
+    ['--to', 'orders'],
+  ],
+  [
+    'names an internal topic',
+    { headers: streamsHeaders(0, 0, '__consumer_offsets') },
+    [],
+    '__consumer_offsets, which is internal',
+    ['--to', 'orders'],
+  ],
+  [
     'names a missing topic',
     { headers: streamsHeaders(0, 0, 'gone') },
     [],

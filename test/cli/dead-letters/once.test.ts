@@ -149,6 +149,20 @@ test('finds the proofs in a recreated source, below the offsets that the headers
   expect((await values()).filter((value) => value !== 'other')).toEqual(['at 3', 'at 4'])
 })
 
+test('finds such a proof even if a dead letter of the new source is read first', async () => {
+  const { harness, write, values, sendBack } = await sceneOf()
+  await write('dead', [{ value: 'old', partition: 1, headers: streamsHeaders(1, 3) }])
+  await sendBack()
+  await write(
+    'orders',
+    ['1', '2', '3', '4'].map((value) => ({ value, partition: 1 })),
+  )
+  const timestamp = harness.clock.now() - 60_000
+  await write('dead', [{ value: '2', timestamp, headers: streamsHeaders(1, 2) }])
+  await sendBack()
+  expect(await values()).toEqual(['old', '1', '2', '3', '4', '2'])
+})
+
 test('finds the proofs of dead letters that come in descending order', async () => {
   const { harness, write, list, sendBack } = await sceneOf()
   for (const offset of [0, 2, 4, 6, 8]) {
