@@ -40,6 +40,7 @@ const OTHER_JOBS: readonly Advice[] = [
     typed: 'broker|brokers|info|metadata',
     advice: TO_LIST_BROKERS,
   },
+  { typed: 'dlq|dlt', advice: "Use 'samsa dead-letters'." },
   { typed: '-Q|offsets', advice: "To look up offsets, use 'samsa kafka get-offsets'." },
   { typed: '-t', advice: "To read a topic, use 'samsa consume', and to write, 'samsa produce'." },
   {

@@ -3,7 +3,8 @@ import { maxOf, minOf } from '../../../base/arrays.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
 import { originOf } from '../dead-letters/headers.ts'
 import { RESEND_CHOICES, type SendBackCounts } from '../dead-letters/results.ts'
-import { sendBack as send, SendBackError } from '../dead-letters/send-back.ts'
+import { SendBackError } from '../dead-letters/errors.ts'
+import { sendBack as send } from '../dead-letters/send-back.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import { encodeRecords } from './encoding.ts'
 import { ConsoleError } from './errors.ts'
@@ -17,10 +18,10 @@ const MAX_SENT_BACK = 100_000
 /** Says which of the dead letters have been sent back. It fails if they cannot be sent. */
 export function previewSendBack(
   session: ClusterSession,
-  { topic, records }: SendBackRequest,
+  { topic, records, resend = 'none' }: SendBackRequest,
   signal: AbortSignal,
 ): Promise<SendBackCounts> {
-  return run(session, { topic, records, resend: 'none' }, signal, true)
+  return run(session, { topic, records, resend }, signal, true)
 }
 
 /** Writes nothing unless all records are committed dead letters from the topics in `to`. */

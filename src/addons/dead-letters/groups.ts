@@ -2,6 +2,7 @@
 import { getOrCreate } from '../../../base/maps.ts'
 import { startOf } from '../../../base/printable.ts'
 import type { Client } from '../../client/index.ts'
+import { SendBackError } from './errors.ts'
 import { failureOf } from './headers.ts'
 import { DeadLetters, type LetterQuery } from './letters.ts'
 
@@ -22,10 +23,9 @@ export interface LetterGroup {
 /** Messages often contain an ID, which would give each dead letter a group of its own. */
 const MAX_MESSAGES = 5
 const MAX_TEXT_LENGTH = 500
-/** Past this many pairs of a source and an exception, further exceptions are not told apart. */
-const MAX_KINDS = 1000
+const MAX_KINDS = 10_000
 
-/** Returns the largest groups first. Rejects with the errors of the client. */
+/** Returns the largest groups first. Rejects with SendBackError, or the errors of the client. */
 export async function groupDeadLetters(client: Client, query: LetterQuery): Promise<LetterGroup[]> {
   const kinds = new Map<string, Map<string | null | undefined, LetterGroup>>()
   const letters = await DeadLetters.open(client, query)
@@ -33,10 +33,13 @@ export async function groupDeadLetters(client: Client, query: LetterQuery): Prom
     const failure = failureOf(letter.headers)
     const problem = verdict.status === 'blocked' ? verdict.problem.text : null
     const source = firstLine(origin?.topic)
-    const keyOf = (name: string | null): string => `${source}\n${problem}\n${name}`
-    let exception = firstLine(failure?.exception)
-    if (kinds.size >= MAX_KINDS && !kinds.has(keyOf(exception))) exception = null
-    const groups = getOrCreate(kinds, keyOf(exception), () => new Map())
+    const exception = firstLine(failure?.exception)
+    const kind = `${source}\n${problem}\n${exception}`
+    if (kinds.size >= MAX_KINDS && !kinds.has(kind)) {
+      const what = `The dead letters have more than ${MAX_KINDS} pairs of a source and an exception.`
+      throw new SendBackError('too-many', what)
+    }
+    const groups = getOrCreate(kinds, kind, () => new Map())
     const message = firstLine(failure?.message)
     const hasOtherMessages = groups.size >= MAX_MESSAGES && !groups.has(message)
     const group: LetterGroup = getOrCreate(groups, hasOtherMessages ? undefined : message, () => ({

@@ -7,6 +7,8 @@ import { type Client, consume, type ConsumedRecord, EARLIEST, hasCode } from '..
 import { LAST_STABLE, listOffsets, type Partitioner } from '../../client/index.ts'
 import type { TopicMetadata } from '../../client/index.ts'
 import { obstacleOf, OBSTACLES, type Origin, originOf } from './headers.ts'
+import type { OffsetSet } from './offset-set.ts'
+import { isCompacted } from './outdated.ts'
 import { proofIdOf } from './proof.ts'
 import { type Status, Target } from './target.ts'
 
@@ -31,7 +33,7 @@ export interface LetterQuery {
 
 /** The reason why a dead letter cannot be sent. `text` completes "The dead letter". */
 export interface Problem {
-  readonly kind: keyof typeof OBSTACLES | 'no-source' | 'no-target' | 'no-hash'
+  readonly kind: keyof typeof OBSTACLES | 'no-source' | 'no-target' | 'no-partition' | 'no-hash'
   readonly text: string
 }
 
@@ -39,6 +41,16 @@ export type Verdict =
   | { readonly status: Status; readonly target: Target; readonly partition: number }
   | { readonly status: 'blocked'; readonly problem: Problem }
 
+export interface RoutedLetter {
+  readonly letter: ConsumedRecord
+  readonly to: string
+  readonly partition: number
+  /** -1 if the headers do not have it. */
+  readonly failedOffset: number
+}
+
+/** The most dead letters with one timestamp that wait to be sorted. */
+const MAX_HELD_LETTERS = 10_000
 /** Headers choose the targets, so their number needs a limit. */
 const MAX_TARGETS = 10_000
 
@@ -81,7 +93,7 @@ export class DeadLetters {
   }
 
   /** Yields the committed records, with the partitions merged by timestamp. */
-  async *read(): AsyncGenerator<readonly ConsumedRecord[], void> {
+  async *#read(): AsyncGenerator<readonly ConsumedRecord[], void> {
     const { topic, codecs, signal } = this.#query
     const options = { ...this.#range, codecs, committed: true, byTime: true, asViews: true }
     const reset = () => 'earliest' as const
@@ -102,7 +114,7 @@ export class DeadLetters {
     visit: (letter: ConsumedRecord, verdict: Verdict, origin: Origin | undefined) => void,
   ): Promise<void> {
     const { topic, to, select, onRead } = this.#query
-    for await (const records of this.read()) {
+    for await (const records of this.#read()) {
       onRead?.(topic, records.length)
       for (const letter of (await select?.(records)) ?? records) {
         const origin = originOf(letter.headers)
@@ -125,11 +137,30 @@ export class DeadLetters {
     }
   }
 
-  /** Returns where a dead letter goes that `judge` has not found to be blocked. */
-  destinationOf(letter: ConsumedRecord): { readonly topic: string; readonly partition: number } {
+  /**
+   * Yields the chosen dead letters in the order of sending. `judge` must have found their targets.
+   * Among equal timestamps, the source's offsets decide, because a framework can spread the records
+   * of one partition over the dead letter topic.
+   */
+  async *route(chosen: OffsetSet): AsyncGenerator<readonly RoutedLetter[], void> {
+    let held: RoutedLetter[] = []
+    for await (const records of this.#read()) {
+      const all = held.concat(
+        records.filter((one) => chosen.has(one)).map((one) => this.#routed(one)),
+      )
+      const last = all.at(-1)?.letter.timestamp
+      const end = all.findLastIndex(({ letter }) => letter.timestamp !== last) + 1
+      held = all.length - end > MAX_HELD_LETTERS ? [] : all.splice(end)
+      if (all.length > 0) yield inSourceOrder(all)
+    }
+    if (held.length > 0) yield inSourceOrder(held)
+  }
+
+  #routed(letter: ConsumedRecord): RoutedLetter {
     const origin = originOf(letter.headers)
-    const topic = this.#query.to ?? origin!.topic
-    return { topic, partition: (this.#targets.get(topic) as Target).partitionOf(letter, origin)! }
+    const to = this.#query.to ?? origin!.topic
+    const partition = (this.#targets.get(to) as Target).partitionOf(letter, origin)!
+    return { letter, to, partition, failedOffset: origin?.offset ?? -1 }
   }
 
   async #openTarget(name: string): Promise<Target | Problem> {
@@ -149,7 +180,7 @@ export class DeadLetters {
       const found = await client.topic(name)
       target = found.isInternal
         ? problem(`would go to ${name}, which is internal`)
-        : new Target(found, options)
+        : new Target(found, await isCompacted(client, name), options)
     } catch (error) {
       if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION))
         target = problem(`would go to ${name}, which does not exist`)
@@ -160,6 +191,17 @@ export class DeadLetters {
     this.#targets.set(name, target)
     return target
   }
+}
+
+/** Sorts each run of equal timestamps. The sort is stable. */
+function inSourceOrder(letters: readonly RoutedLetter[]): RoutedLetter[] {
+  const runs: RoutedLetter[][] = []
+  for (const one of letters) {
+    const run = runs.at(-1)
+    if (run?.[0]!.letter.timestamp === one.letter.timestamp) run.push(one)
+    else runs.push([one])
+  }
+  return runs.flatMap((run) => run.sort((a, b) => a.failedOffset - b.failedOffset))
 }
 
 function problemOf(letter: ConsumedRecord, target: string | undefined): Problem | undefined {
@@ -174,7 +216,7 @@ function missingPartition(target: Target, origin: Origin | undefined): Problem |
   if (origin?.topic !== target.name || (origin.partition ?? 0) < target.partitionCount)
     return undefined
   const text = `came from partition ${origin.partition}, which ${target.name} does not have`
-  return { kind: 'no-target', text }
+  return { kind: 'no-partition', text }
 }
 
 function noHash({ name }: Target): Problem {

@@ -27,7 +27,7 @@ export class SendBackLock {
   readonly #released = new AbortController()
   /** Undefined if the user may not join the group. Runs are then not kept apart. */
   #member: GroupMember | undefined
-  /** The monotonic time at which the last successful heartbeat was sent. */
+  /** When the last successful heartbeat was sent. The monotonic clock stops during sleep. */
   #confirmedAt = -Infinity
 
   private constructor(client: Client, topic: string) {
@@ -50,7 +50,7 @@ export class SendBackLock {
   /** Returns false if the session has expired, as it does while a machine sleeps. */
   async isHeld(): Promise<boolean> {
     const client = this.#client
-    if (client.clock.monotonic() - this.#confirmedAt < 2 * HEARTBEAT_MS) return true
+    if (Math.abs(client.clock.now() - this.#confirmedAt) < 2 * HEARTBEAT_MS) return true
     return retry(client.clock, () => this.#heartbeat(), {
       timeoutMs: client.requestTimeoutMs,
       isRetriable: (error) => client.isTransient(error),
@@ -108,7 +108,7 @@ export class SendBackLock {
   }
 
   async #heartbeat(): Promise<boolean> {
-    const sentAt = this.#client.clock.monotonic()
+    const sentAt = this.#client.clock.now()
     const isHeld = (await this.#member?.heartbeat()) ?? true
     this.#confirmedAt = isHeld ? sentAt : -Infinity
     return isHeld

@@ -18,6 +18,12 @@ export class OffsetSet {
     words.set(index, (words.get(index) ?? 0) | (1 << (offset % WORD_BITS)))
   }
 
+  delete({ partition, offset }: Place): void {
+    const words = this.#words.get(partition)
+    const index = Math.floor(offset / WORD_BITS)
+    words?.set(index, (words.get(index) ?? 0) & ~(1 << (offset % WORD_BITS)))
+  }
+
   has({ partition, offset }: Place): boolean {
     const word = this.#words.get(partition)?.get(Math.floor(offset / WORD_BITS)) ?? 0
     return (word & (1 << (offset % WORD_BITS))) !== 0

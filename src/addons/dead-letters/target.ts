@@ -23,6 +23,7 @@ export interface TargetOptions {
 export class Target {
   readonly name: string
   readonly partitionCount: number
+  readonly isCompacted: boolean
   readonly #context: SearchContext
   readonly #proven = new OffsetSet()
   readonly #searches = new Map<number, PartitionSearch>()
@@ -30,7 +31,8 @@ export class Target {
   /** Whether any partition has a gap. Undefined until all have been searched. */
   #hasGap: boolean | undefined
 
-  constructor(topic: TopicMetadata, options: TargetOptions) {
+  constructor(topic: TopicMetadata, isCompacted: boolean, options: TargetOptions) {
+    this.isCompacted = isCompacted
     this.name = topic.name!
     this.partitionCount = topic.partitions.length
     this.#placement = new KeyPlacement(options.partitioner)

@@ -1,9 +1,11 @@
 // `samsa dead-letters` lists the dead letters of a topic, and sends them back to their sources.
-import { usageFailure } from '../../../base/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
+import { SendBackError } from '../../addons/dead-letters/errors.ts'
 import { groupDeadLetters } from '../../addons/dead-letters/groups.ts'
 import type { LetterQuery, Select } from '../../addons/dead-letters/letters.ts'
 import { RESEND_CHOICES } from '../../addons/dead-letters/results.ts'
+import { schemaKeyOf } from '../../addons/registry/serde/wire.ts'
 import { type Client, PARTITIONERS } from '../../client/index.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
@@ -17,14 +19,14 @@ import { readerOptions, recordReader } from '../shared/record-reader.ts'
 import { READING_OPTIONS } from '../shared/record-schemas.ts'
 import { formatGroups } from './format.ts'
 import { Progress } from './progress.ts'
-import { runSendBack } from './send-back.ts'
+import { remedyOf, runSendBack } from './send-back.ts'
 
 export const deadLettersDeclaration = {
   name: 'dead-letters',
   summary:
     'List the dead letters of a topic, or send them back. It knows the headers of Spring, ' +
     'Kafka Connect, Kafka Streams, samsa/streams and share groups',
-  operands: ['ACTION', 'TOPIC'],
+  operands: ['ACTION', '[TOPIC]'],
   actions: {
     'list TOPIC': 'Count the dead letters by source and error, and those that were sent back',
     'send-back TOPIC':
@@ -96,12 +98,13 @@ export async function deadLetters(
   words: readonly string[],
 ): Promise<number> {
   const { options, operands } = parseArguments(deadLettersDeclaration, words)
-  const [action, topic] = operands as [string, string]
+  const [action, topic] = operands
   if (action !== 'list' && action !== 'send-back') {
     throw usageFailure(
       `Unknown action '${action}' for samsa dead-letters. Expected list or send-back.`,
     )
   }
+  if (topic === undefined) throw usageFailure(`The ${action} action requires a topic.`)
   checkActionOptions(deadLettersDeclaration, action, options)
   const { to, json } = options
   if (to === '' || to === topic) throw usageFailure('The value of --to must be another topic.')
@@ -128,9 +131,13 @@ export async function deadLetters(
       const run = { query, resend, isDryRun, dropped, json, progress, selection }
       return runSendBack(context, client, run)
     }
-    const groups = await groupDeadLetters(client, query)
-    selection?.finish()
-    context.out(formatGroups(topic, groups, json))
+    const groups = await groupDeadLetters(client, query).catch((error: unknown) => {
+      throw error instanceof SendBackError
+        ? new StartFailure(`${error.message} ${remedyOf(error)}`)
+        : error
+    })
+    selection?.finish(false)
+    context.out(formatGroups(groups, { topic, json, isFiltered: selection !== undefined }))
     return 0
   })
 }
@@ -148,13 +155,28 @@ async function selectionOf(context: CommandContext, topic: string, options: Opti
   if (filter === undefined) return undefined
   const decoding = await readerOptions(context, { ...options, raw: true })
   const reader = await recordReader(context, decoding, false, filter)
+  let hasSchemaIds = false
+  const select: Select = async (records) => {
+    const selected = await reader.read(topic, records, Infinity)
+    hasSchemaIds ||= selected.some(
+      ({ value }) => value !== null && schemaKeyOf(value) !== undefined,
+    )
+    return selected
+  }
   return {
     mayBacktrack: filter.mayBacktrack,
-    select: ((records) => reader.read(topic, records, Infinity)) satisfies Select,
-    finish(): void {
+    select,
+    finish(isSending: boolean): void {
       filter.finish()
       // Dead letters often cannot be decoded, so that is reported and is no failure.
       reader.finish()
+      // A condition such as `value.amount != 5` holds for every value that was not decoded.
+      const field = filter.unknownFields().find((name) => name.startsWith('value'))
+      if (!isSending || !hasSchemaIds || field === undefined) return
+      throw new StartFailure(
+        `The filter selects values with a schema although none has ${field}. Check the name, ` +
+          'and that --schema-registry names their registry.',
+      )
     },
   }
 }

@@ -5,9 +5,13 @@ import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
 import type { LetterGroup } from '../../addons/dead-letters/groups.ts'
 import type { Resend, SendBackCounts } from '../../addons/dead-letters/results.ts'
 
-export function formatGroups(topic: string, groups: readonly LetterGroup[], json: boolean): string {
+export function formatGroups(
+  groups: readonly LetterGroup[],
+  { topic, json, isFiltered }: Pick<Run, 'topic' | 'json'> & { readonly isFiltered: boolean },
+): string {
   if (json) return textOf(groups.map((group) => JSON.stringify({ topic, ...group })))
-  if (groups.length === 0) return `Found no dead letters in ${topic}.\n`
+  if (groups.length === 0)
+    return `Found no ${isFiltered ? 'matching ' : ''}dead letters in ${topic}.\n`
   return groups.map(formatGroup).join('\n')
 }
 
@@ -40,11 +44,12 @@ interface Run {
   readonly json: boolean
 }
 
-export function formatSendBack({ found, targets }: SendBackCounts, run: Run): string {
+export function formatSendBack({ found, outdated, targets }: SendBackCounts, run: Run): string {
   const { topic, resend, isDryRun } = run
   const skipped = {
     sent: resend === 'all' ? 0 : found.sent,
     unknown: resend === 'none' ? found.unknown : 0,
+    outdated,
   }
   const count = targets.reduce((sum, target) => sum + target.count, 0)
   if (run.json) return textOf([JSON.stringify({ topic, isDryRun, count, targets, skipped })])
@@ -57,6 +62,10 @@ export function formatSendBack({ found, targets }: SendBackCounts, run: Run): st
     lines.push(`${left} ${formatCount(skipped.sent)} that had been sent back before.`)
   if (skipped.unknown > 0)
     lines.push(`${left} ${formatCount(skipped.unknown)} that may have been sent back before.`)
+  if (outdated > 0)
+    lines.push(
+      `${left} ${formatCount(outdated)} whose key has a newer record in the compacted source.`,
+    )
   return textOf(lines)
 }
 

@@ -3,7 +3,8 @@ import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { AGGREGATED_HEADER } from '../../addons/dead-letters/headers.ts'
 import type { LetterQuery } from '../../addons/dead-letters/letters.ts'
 import type { Resend } from '../../addons/dead-letters/results.ts'
-import { sendBack, SendBackError } from '../../addons/dead-letters/send-back.ts'
+import { SendBackError } from '../../addons/dead-letters/errors.ts'
+import { sendBack } from '../../addons/dead-letters/send-back.ts'
 import type { Client } from '../../client/index.ts'
 import { toStartFailure } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -19,7 +20,9 @@ interface SendBackRun {
   readonly dropped: readonly string[]
   readonly json: boolean
   readonly progress: Progress
-  readonly selection: { readonly mayBacktrack: boolean; finish(): void } | undefined
+  readonly selection:
+    | { readonly mayBacktrack: boolean; finish(isSending: boolean): void }
+    | undefined
 }
 
 /** Resolves with the exit code. Rejects with StartFailure. */
@@ -47,7 +50,7 @@ export async function runSendBack(
         ),
       onWait: () => context.error(`Waiting for another send-back of ${topic} to end.\n`),
       onPlanned: ({ targets }) => {
-        selection?.finish()
+        selection?.finish(true)
         progress.plannedCount = targets.reduce((sum, { count }) => sum + count, 0)
       },
       onSent: (count) => progress.sent(count),
@@ -77,14 +80,18 @@ function outcomeOf({ progress, resend }: SendBackRun): string {
   return `Sent at least ${progress.fraction()}. ${next}`
 }
 
-function remedyOf({ kind, letter }: SendBackError): string | undefined {
+export function remedyOf({ kind, letter }: SendBackError): string | undefined {
   const without = (expression: string): string => `pass --filter "${expression}"`
   const withoutLetter = without(`partition != ${letter?.partition} || offset != ${letter?.offset}`)
   switch (kind) {
     case 'no-source':
       return 'Name the source with --to TOPIC, and remove the failure headers with --drop-header.'
     case 'no-target':
-      return 'Name another topic with --to TOPIC, or leave such records out with --filter.'
+      return 'Create the topic, name another with --to TOPIC, or leave such records out with --filter.'
+    case 'no-partition':
+      return 'Give the topic its partitions back, or leave such records out with --filter.'
+    case 'too-many':
+      return 'Select fewer with --filter.'
     case 'no-hash':
       return 'Name the hash that your producers use with --partitioner.'
     case 'aggregated':
@@ -94,7 +101,7 @@ function remedyOf({ kind, letter }: SendBackError): string | undefined {
     case 'rejected':
       return `To leave it out, ${withoutLetter}.`
     case 'unknown':
-      return 'Pass --resend unknown to send them anyway, or --resend none to skip them.'
+      return 'Pass --resend unknown to send them anyway, or --resend none to skip them in this run.'
     case 'expired':
     case 'locked':
       return undefined

@@ -89,6 +89,11 @@ export class Filter {
     return this.#matcher.readsKey
   }
 
+  /** Returns the fields of the expression that no record has had. */
+  unknownFields(): string[] {
+    return this.#matcher.unknown()
+  }
+
   matches(record: ShownRecord): boolean {
     const { decoded } = record
     const isMatch = this.#matcher.matches(

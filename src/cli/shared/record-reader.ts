@@ -250,7 +250,7 @@ function plainReader(
       ) {
         context.error(
           'These values appear to be encoded with a schema. Use --schema-registry URL to ' +
-            'print them as JSON.\n',
+            'decode them.\n',
         )
         mayHint = false
       }

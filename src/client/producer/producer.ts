@@ -67,6 +67,8 @@ export interface ProducerOptions extends TopicLookupOptions {
   readonly retries?: number | undefined
   /** Returns true to close the producer, and to fail its records with this retriable error. */
   readonly isFatal?: (error: Error, failingMs: number) => boolean
+  /** Awaited right before each Produce request. A rejection closes the producer. */
+  readonly beforeWrite?: () => Promise<void>
   /** Returns true to retry a batch after an error that Kafka does not define as retriable. */
   readonly isTemporary?: (error: KafkaError) => boolean
   /** The compression type (compression.type). Default: 'none'. */
@@ -406,6 +408,8 @@ export class Producer {
       if (leaderId < 0) throw noLeaderError(all[0]!.topic.name, all[0]!.partition)
       link = await client.link(leaderId)
       if (this.#isThrottled(link)) await this.#waitForThrottle(link)
+      const { beforeWrite } = this.#options
+      if (beforeWrite) await beforeWrite().catch((error: unknown) => this.close(asError(error)))
       // Some batches may have been failed while this request was waiting.
       partitionQueues = all.filter(({ batch }) => batch !== null)
       for (const partitionQueue of all)

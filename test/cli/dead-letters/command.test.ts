@@ -155,7 +155,7 @@ test('changes nothing in a dry run', async () => {
     isDryRun: true,
     count: 1,
     targets: [{ topic: 'orders', count: 1 }],
-    skipped: { sent: 1, unknown: 0 },
+    skipped: { sent: 1, unknown: 0, outdated: 0 },
   })
   expect(await values()).toEqual(['a', 'b', 'a'])
   expect((await run(harness, 'groups list --json')).out).toBe('')
@@ -379,4 +379,45 @@ test.each([
     code,
     error: expect.stringContaining(message),
   })
+})
+
+test("restores the source's order among dead letters with one timestamp", async () => {
+  const { harness, write, values, sendBack } = await sceneOf()
+  const timestamp = harness.clock.now()
+  const letters = Array.from({ length: 3000 }, (_, i) => ({
+    value: String(i),
+    partition: (i + 1) % 2,
+    timestamp,
+    headers: streamsHeaders(1, i),
+  }))
+  await write('dead', letters)
+  await sendBack()
+  expect(await values()).toEqual(letters.map(({ value }) => value))
+})
+
+test.each([
+  ['compact', ['b', 'c1', 'c2'], 'Skipped 1 whose key has a newer record'],
+  ['delete', ['a', 'b', 'c1', 'c2'], 'Sent 4 '],
+])(
+  'with cleanup.policy=%s and a newer record of the key a, sends %j',
+  async (policy, sent, line) => {
+    const { write, values, sendBack } = await sceneOf({ configs: { 'cleanup.policy': policy } })
+    const all = ['a', 'b', 'c1', 'c2', 'a newer'].map((value) => ({ key: value[0], value }))
+    await write('orders', all)
+    await write(
+      'dead',
+      all.slice(0, 4).map((one, offset) => ({ ...one, headers: streamsHeaders(0, offset) })),
+    )
+    expect((await sendBack()).out).toContain(line)
+    expect((await values()).slice(all.length)).toEqual(sent)
+  },
+)
+
+test('does not send values with a schema that a filter could not read', async () => {
+  const { write, values, sendBack } = await sceneOf()
+  await write('dead', [{ value: '\0\0\0\0\x01\x0a', headers: STREAMS }])
+  const { code, error } = await sendBack('--filter', 'value.amount != 5')
+  expect([code, error]).toEqual([1, expect.stringContaining('although none has value.amount')])
+  expect(await values()).toEqual([])
+  expect((await sendBack('--filter', 'bank is down')).out).toMatch(/^Sent 1 /)
 })

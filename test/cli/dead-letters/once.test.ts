@@ -1,6 +1,7 @@
 // A dead letter goes back once, whatever happens between and during the runs.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
+import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { OPERATIONS, RESOURCE_TYPES } from '../../../protocol/acls.ts'
@@ -312,4 +313,31 @@ test("waits for an earlier run's write that is not yet replicated", async () => 
     send(client, { topic: 'dead', codecs: new Codecs(), random: seededRandom(1), isDryRun: true }),
   )
   expect(found).toEqual({ new: 0, sent: 1, unknown: 0 })
+})
+
+test('does not write what it has prepared once it has lost its lock', async () => {
+  const { harness, fail, values, start, sendBack } = await sceneOf()
+  await fail('a')
+  // The first run stands still from the moment at which it asks for a producer ID.
+  const state = { held: undefined as (() => void)[] | undefined, isResumed: false }
+  const connect = (address, events, connected) =>
+    harness.network.connect(address, events, (socket) => {
+      if (!(socket instanceof Error)) {
+        const original = socket.send.bind(socket)
+        socket.send = (parts, sent) => {
+          const bytes = Buffer.concat(parts as Uint8Array[])
+          if (bytes.readInt16BE(4) === InitProducerId.key) state.held ??= []
+          if (state.held && !state.isResumed) state.held.push(() => original([bytes], sent))
+          else original(parts, sent)
+        }
+      }
+      connected(socket)
+    })
+  const first = start(['send-back', 'dead'], { network: async () => ({ connect }) })
+  await until(harness, () => state.held !== undefined)
+  expect((await sendBack()).out).toMatch(/^Sent 1 /)
+  state.isResumed = true
+  for (const release of state.held!) release()
+  expect((await first.finished()).error).toContain('lost its lock')
+  expect(await values()).toEqual(['a', 'a'])
 })

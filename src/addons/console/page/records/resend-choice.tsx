@@ -1,5 +1,5 @@
 // Finds out which dead letters have been sent back, and lets the user choose to send them again.
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import type { Resend } from '../../../dead-letters/results.ts'
 import type { DeadLetterRef } from '../../contract.ts'
 import { callApi } from '../api-client.ts'
@@ -10,13 +10,18 @@ import { usePolled } from '../hooks.ts'
 /** `count` is the number of records that would be sent. It is 0 until the server has responded. */
 export function useResendChoice(topic: string, records: readonly DeadLetterRef[]) {
   const [choice, setChoice] = useState<Resend>('none')
-  const { response, error, reload } = usePolled(`${topic} ${records.length}`, 0, (signal) =>
+  const key = `${topic} ${records.length}`
+  const { response, error, reload } = usePolled(`${key} ${choice}`, 0, (signal) =>
     records.length === 0
       ? Promise.resolve(undefined)
-      : callApi('previewSendBack', { topic, records }, signal),
+      : callApi('previewSendBack', { topic, records, resend: choice }, signal),
   )
-  const { new: fresh = 0, sent = 0, unknown = 0 } = response?.found ?? {}
-  const count = fresh + (choice === 'none' ? 0 : unknown) + (choice === 'all' ? sent : 0)
+  // The checkboxes stay while the server counts the records of another choice.
+  const last = useRef({ key, response })
+  if (response !== undefined || last.current.key !== key) last.current = { key, response }
+  const { sent = 0, unknown = 0 } = last.current.response?.found ?? {}
+  const { outdated = 0, targets = [] } = response ?? {}
+  const count = targets.reduce((sum, target) => sum + target.count, 0)
   const these = (amount: number): string =>
     records.length === 1 ? 'This record' : plural(amount, 'record')
   const box = (label: string, own: Resend, isChecked: boolean, other: Resend) => (
@@ -35,6 +40,12 @@ export function useResendChoice(topic: string, records: readonly DeadLetterRef[]
         <p class="faint">Checking what has been sent back before…</p>
       ) : null}
       <Failure error={error} />
+      {outdated === 0 ? null : (
+        <p class="notice warn">
+          {these(outdated)} will not be sent. The source is compacted, and has a newer record with
+          the same key.
+        </p>
+      )}
       {unknown === 0 ? null : (
         <div class="notice warn stacked">
           <span>
