@@ -5,6 +5,7 @@ import { inspect, isDeepStrictEqual } from 'node:util'
 import { beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import { type ErrorName, errors } from '../../protocol/errors.ts'
 import type { Api } from '../../protocol/schema/message.ts'
+import { purge } from '../../src/addons/streams/runtime/topics.ts'
 import { errorResponseFor } from '../../src/broker/handlers/dispatch/error-response.ts'
 import { describeLogDirs } from '../../src/client/admin/log-dirs.ts'
 import { timestampRetentionMs } from '../../src/client/admin/retention.ts'
@@ -26,6 +27,8 @@ interface Fault {
   /** Whether the broker executes the request first. */
   readonly isAfter: boolean
   readonly applies: (api: string, index: number) => boolean
+  /** Runs, without faults, before the client sees the failure. */
+  readonly meanwhile?: () => Promise<unknown>
 }
 
 const ALL = ['lost connection', ...Object.keys(TEMPORARY_ERRORS)] as Failure[]
@@ -33,8 +36,10 @@ const SAMPLE: Failure[] = ['lost connection', 'NOT_CONTROLLER', 'NOT_COORDINATOR
 /** For these operations, a code of the table is the broker's final word. */
 const FINAL: Readonly<Record<string, readonly Failure[]>> = {
   describeQuorum: ['NOT_LEADER_OR_FOLLOWER'],
-  moveReplica: ['REPLICA_NOT_AVAILABLE', 'KAFKA_STORAGE_ERROR'],
+  moveReplica: ['REPLICA_NOT_AVAILABLE'],
 }
+/** A storage error is temporary only in these requests, because another replica can take over. */
+const TO_LEADERS = ['DeleteRecords', 'DescribeProducers', 'Fetch', 'ListOffsets', 'Produce']
 
 let harness: Awaited<ReturnType<typeof startHarness>>
 let topic: TopicMetadata
@@ -68,6 +73,10 @@ beforeEach(() => {
     if (fault?.isAfter !== false) watched.executed.push(api.name)
     if (fault === undefined) return call.call(this, request)
     if (fault.isAfter) await call.call(this, request)
+    if (fault.meanwhile !== undefined) {
+      watched = undefined
+      await fault.meanwhile()
+    }
     if (fault.failure === 'lost connection') throw new PeerError('CONNECTION_LOST', 'lost')
     const why = { errorCode: errors[fault.failure], errorMessage: null }
     return errorResponseFor(api as Api, this.version(api, maxVersion)!, draft, why) as never
@@ -99,6 +108,7 @@ async function checkSingleFaults(name: string, scenario: Scenario, failures: rea
   expect(last).toBeDefined()
   for (const [index, api] of healthy.sent.entries()) {
     for (const failure of failures.filter((one) => !FINAL[name]?.includes(one))) {
+      if (failure === 'KAFKA_STORAGE_ERROR' && !TO_LEADERS.includes(api)) continue
       const isInDoubt = TEMPORARY_ERRORS[failure as ErrorName] !== 'rejected'
       for (const isAfter of isInDoubt ? [false, true] : [false]) {
         const what = `${failure} ${isAfter ? 'after' : 'before'} request ${index}, ${api}`
@@ -145,8 +155,60 @@ test('every exported operation has a scenario', async () => {
     const module = (await import(new URL(file, folder).href)) as Record<string, unknown>
     names.push(...Object.keys(module).filter((name) => typeof module[name] === 'function'))
   }
-  const known = [...Object.keys(READS), ...Object.keys(WRITES), ...BUILDING_BLOCKS]
+  const known = [...Object.keys(READS), ...Object.keys(WRITES), ...BUILDING_BLOCKS].filter(
+    (name) => !name.includes('.'),
+  )
   expect(names.toSorted()).toEqual(known.toSorted())
+})
+
+test.each(['deleteAllRecords', 'deleteRecordsAt', 'emptyTopics'])(
+  'a repeated %s keeps a record that arrived after the first attempt',
+  async (name) => {
+    const scenario = WRITES[name]!
+    for (const failure of ['lost connection', 'REQUEST_TIMED_OUT'] as const) {
+      const { effect } = await play(scenario, {
+        failure,
+        isAfter: true,
+        applies: (api) => api === 'DeleteRecords',
+        meanwhile: () => scenario.prepare!(harness.admin),
+      })
+      expect(effect, failure).toBe(1)
+    }
+  },
+)
+
+test.each([
+  ['committedOffsets', 15_000],
+  ['describeEachGroup', 5000],
+])('%s reports its wait for a coordinator, and ends after %i ms', async (name, waitMs) => {
+  const onOutage = vi.fn<() => void>()
+  const client = harness.newClient({ onOutage, patienceMs: 5000, requestTimeoutMs: 15_000 })
+  const applies = (api: string): boolean => api === 'OffsetFetch' || api === 'DescribeGroups'
+  const fault: Fault = { failure: 'COORDINATOR_LOAD_IN_PROGRESS', isAfter: false, applies }
+  const started = client.clock.monotonic()
+  watched = { fault, sent: [], executed: [] }
+  const error = await harness.pass(READS[name]!.run(client, topic)).catch((own: unknown) => own)
+  watched = undefined
+  expect(error).toMatchObject({ code: fault.failure })
+  expect(onOutage).toHaveBeenCalledOnce()
+  expect(client.clock.monotonic() - started).toBeLessThan(waitMs + 1000)
+})
+
+test.each(['alterConfigs', 'createAcls', 'createTopics', 'ensureTopics'])(
+  "%s fails at once if the controller's disk is full",
+  async (name) => {
+    const applies = (api: string): boolean => /^(Create|IncrementalAlter)/.test(api)
+    const fault: Fault = { failure: 'KAFKA_STORAGE_ERROR', isAfter: false, applies }
+    const { sent, result } = await play(WRITES[name]!, fault)
+    expect([sent.filter(applies).length, mentions(result, UNKNOWN_OUTCOME)]).toEqual([1, false])
+  },
+)
+
+test("a job's purge is not repeated, because its records wait for it", async () => {
+  const applies = (api: string): boolean => api === 'DeleteRecords'
+  const fault: Fault = { failure: 'NOT_LEADER_OR_FOLLOWER', isAfter: false, applies }
+  const { sent } = await play({ run: (client) => purge(client, 'd', 0, 1) }, fault)
+  expect(sent.filter(applies)).toHaveLength(1)
 })
 
 test('a missing topic and a refused connection fail without a retry', async () => {

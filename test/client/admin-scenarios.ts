@@ -31,6 +31,7 @@ import * as topics from '../../src/client/admin/topics.ts'
 import * as transactions from '../../src/client/admin/transactions.ts'
 import * as users from '../../src/client/admin/users.ts'
 import { type Client, Coordinator, produce, type TopicMetadata } from '../../src/client/index.ts'
+import { batchOf } from '../../src/simulation/clients/batches.ts'
 
 export interface Scenario {
   /** `topic` describes the topic `t`. */
@@ -70,6 +71,9 @@ const withCoordinator = (client: Client, groupId: string) => {
 }
 const write = (client: Client, topic: string) =>
   produce(client, topic, [{ key: null, value: Buffer.from('a'), partition: 0 }])
+let producerId = 1_000_000
+const batchOfNewProducer = () =>
+  batchOf(['a'], { producerId: producerId++, producerEpoch: 0, baseSequence: 0 })
 const createAcl = (client: Client) => acls.createAcls(client, [ACL])
 const setQuota = (client: Client) =>
   quotas.alterClientQuotas(client, [{ entity: ENTITY, values: [['producer_byte_rate', 1e6]] }])
@@ -211,6 +215,16 @@ export const READS: Readonly<Record<string, Scenario>> = {
       ]
     },
   },
+  'TopicRequests.scan': {
+    run: async (client, metadata) => {
+      const seen: number[] = []
+      await new TopicRequests(client).scan({ ...FIRST, metadata, start: 0, end: 3 }, (found) => {
+        for (const { offset } of found) seen.push(offset)
+        return true
+      })
+      return seen
+    },
+  },
   transactionStarts: {
     run: (client) => transactions.transactionStarts(client, [{ topic: 't', partitions: [0] }]),
     unknown: new Map(),
@@ -226,6 +240,8 @@ export const WRITES: Readonly<Record<string, Scenario>> = {
           transactionTimeoutMs: 10_000,
         } as transactions.DescribedTransaction)
         .then((errorCode) => ({ errorCode })),
+    // A second one would fence the producer that has replaced the aborted one.
+    isOnce: true,
   },
   addRaftVoter: {
     run: (client) =>
@@ -372,6 +388,25 @@ export const WRITES: Readonly<Record<string, Scenario>> = {
     run: setPassword,
     effect: users.describeUsers,
   },
+  'TopicRequests.alterConfigs': {
+    ...ofConfig,
+    run: (client) => new TopicRequests(client).alterConfigs('d', CHANGES),
+  },
+  'TopicRequests.create': {
+    prepare: deleteTopic,
+    run: async (client) => ({
+      ...(await new TopicRequests(client).create({ name: 'w' })),
+      topicId: '',
+    }),
+    effect: partitionCount,
+    isOnce: true,
+  },
+  'TopicRequests.produce': {
+    prepare: (client) => records.deleteAllRecords(client, 'd'),
+    run: (client) =>
+      new TopicRequests(client).produce({ topic: 'd', partition: 0 }, batchOfNewProducer()),
+    effect: ofRecords.effect,
+  },
   unregisterBroker: { run: (client) => cluster.unregisterBroker(client, 9), isOnce: true },
   updateFeatures: { run: (client) => features.updateFeatures(client, [['group.version', 1]]) },
 }
@@ -381,5 +416,5 @@ export const BUILDING_BLOCKS = `configsOf deleteAtCoordinator DescribeGroupError
   firstFailure flatPartitions groupTypeOf
   mapInBatches merging namedAcl offsetLag offsetsFromLeaders offsetsIn partitionSizes
   persist requireWhole retainedLag sendAdmin sendForGroups sendForPartitions sendListOffsets
-  sendToAllNodes sendToController shiftWarning toController topicBatches topicError totalLag
-  unknownOffsetError`.split(/\s+/)
+  sendOffsetLookup sendToAllNodes sendToController shiftWarning toController topicBatches topicError
+  totalLag unknownOffsetError`.split(/\s+/)

@@ -7,6 +7,7 @@ import type { Client, TopicMetadata } from '../client.ts'
 import { byTopic, formatTopicPartition, type TopicPartition } from '../topic-partition.ts'
 import { flatPartitions } from './requests.ts'
 import { persist, sendForPartitions } from './retries.ts'
+import { LATEST, sendOffsetLookup } from './topic-offsets.ts'
 
 /** In DeleteRecords, this offset stands for the high watermark. */
 const TO_HIGH_WATERMARK = -1
@@ -64,23 +65,45 @@ export async function emptyTopics(
   return failures
 }
 
-/** Starts at the leader `to`, and returns the results in the order of `deletions`. */
+/**
+ * Starts at the leader `to`, and returns the results in the order of `deletions`. A high watermark
+ * is looked up once, so that a repeated request keeps the records that have arrived since.
+ */
 export async function deleteRecordsAt(
   client: Client,
   to: number,
   deletions: readonly Deletion[],
+  retryMs?: number,
 ): Promise<DeletionResult[]> {
   if (deletions.length === 0) return []
   const distinct = new Map(deletions.map((one) => [formatTopicPartition(one), one]))
   const places = Array.from(distinct.values(), (one) => ({ ...one, leaderId: to }))
-  const results = await sendForPartitions(client, places, async (leader, own) => {
-    const topics = Array.from(byTopic(own), ([name, ofTopic]) => ({
-      name,
-      partitions: ofTopic.map(({ partition, offset }) => ({ partitionIndex: partition, offset })),
-    }))
-    const draft = { topics, timeoutMs: client.requestTimeoutMs }
-    return flatPartitions((await client.send(DeleteRecords, draft, { to: leader })).topics)
+  const ends = new Map<string, number>()
+  const withEnd = (one: Deletion): Deletion => ({
+    ...one,
+    offset: ends.get(formatTopicPartition(one)) ?? one.offset,
   })
+  const send = async (leader: number, own: readonly Deletion[]) => {
+    const unknown = own.map(withEnd).filter(({ offset }) => offset === TO_HIGH_WATERMARK)
+    const failed: (DeletionResult & TopicPartition)[] = []
+    for (const found of await sendOffsetLookup(client, leader, unknown, LATEST)) {
+      if (found.errorCode === errors.NONE) ends.set(formatTopicPartition(found), found.offset)
+      else failed.push({ ...found, lowWatermark: -1 })
+    }
+    const known = own.map(withEnd).filter(({ offset }) => offset !== TO_HIGH_WATERMARK)
+    return [...failed, ...(await sendDeletions(client, leader, known))]
+  }
+  const results = await sendForPartitions(client, places, send, retryMs)
   const missing = { errorCode: errors.UNKNOWN_SERVER_ERROR, lowWatermark: -1 }
   return deletions.map((one) => results.get(formatTopicPartition(one)) ?? missing)
+}
+
+async function sendDeletions(client: Client, to: number, deletions: readonly Deletion[]) {
+  if (deletions.length === 0) return []
+  const topics = Array.from(byTopic(deletions), ([name, ofTopic]) => ({
+    name,
+    partitions: ofTopic.map(({ partition, offset }) => ({ partitionIndex: partition, offset })),
+  }))
+  const draft = { topics, timeoutMs: client.requestTimeoutMs }
+  return flatPartitions((await client.send(DeleteRecords, draft, { to })).topics)
 }

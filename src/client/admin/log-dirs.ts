@@ -85,10 +85,8 @@ export async function moveReplica(
       to,
       errorOf: (response) => {
         const code = temporaryErrorIn(response)
-        // These mean that the broker has no such replica yet, or that the directory is offline.
-        return code === errors.REPLICA_NOT_AVAILABLE || code === errors.KAFKA_STORAGE_ERROR
-          ? errors.NONE
-          : code
+        // This means that the broker has no such replica yet.
+        return code === errors.REPLICA_NOT_AVAILABLE ? errors.NONE : code
       },
     },
   )

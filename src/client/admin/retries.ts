@@ -6,7 +6,7 @@ import type { DraftOf, Read, Shape } from '../../../protocol/schema/field.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
 import { PeerError } from '../../net/peer.ts'
 import type { Client, ClusterMetadata, SendOptions } from '../client.ts'
-import { sendToGroupCoordinator } from '../connection/coordinator.ts'
+import { Coordinator, sendToGroupCoordinator } from '../connection/coordinator.ts'
 import { KafkaError } from '../errors.ts'
 import { hasUnknownOutcome, isTemporary, temporaryErrorIn } from '../temporary-errors.ts'
 import { formatTopicPartition, type TopicPartition } from '../topic-partition.ts'
@@ -44,7 +44,8 @@ export async function persist<Response>(
     try {
       const response = await attempt(code)
       code = errorOf(response)
-      if (!isTemporary(code)) return response
+      // Only a partition can leave a failed disk, and `sendForPartitions` follows it.
+      if (!isTemporary(code) || code === errors.KAFKA_STORAGE_ERROR) return response
       if (isOnce && hasUnknownOutcome(code)) return mapErrors(response, withUnknownOutcome)
       if (!(await backoff.wait(new KafkaError(code, 'A request failed')))) return response
     } catch (error) {
@@ -112,9 +113,12 @@ export async function sendForGroups<Result extends { readonly groupId: string }>
   const results = [...(await persist(client, () => send(to, groupIds), { errorOf: noError }))]
   for (const [index, result] of results.entries()) {
     if (temporaryErrorIn(result) === errors.NONE) continue
-    const repeated = await sendToGroupCoordinator(client, result.groupId, {
-      send: async (coordinator) => (await send(coordinator, [result.groupId]))[0]!,
-    })
+    const { patienceMs } = client
+    const repeated = await new Coordinator(client, 'group', result.groupId, { patienceMs }).request(
+      {
+        send: async (coordinator) => (await send(coordinator, [result.groupId]))[0]!,
+      },
+    )
     results[index] = requireWhole(repeated, `group ${result.groupId}`)
   }
   return results

@@ -45,15 +45,8 @@ export async function topicOffsets(
   place: number | typeof LAST_STABLE,
   timeoutMs?: number,
 ): Promise<GroupOffsets> {
-  const send = async (to: number, own: readonly TopicPartition[]) => {
-    const queries = Array.from(numbersByTopic(own), ([name, partitions]) => ({
-      to,
-      place,
-      name,
-      partitions,
-    }))
-    return flatPartitions(await sendListOffsets(client, queries))
-  }
+  const send = (to: number, own: readonly TopicPartition[]) =>
+    sendOffsetLookup(client, to, own, place)
   const found: GroupOffsets = new Map()
   const results = await sendForPartitions(client, flatPartitions(topics), send, timeoutMs)
   for (const { topic, partition, errorCode, offset } of results.values()) {
@@ -105,6 +98,19 @@ export async function offsetsFromLeaders(
     }
   })
   return offsets
+}
+
+/** Like `sendListOffsets`, for partitions of any topics that `to` leads. */
+export async function sendOffsetLookup(
+  client: Client,
+  to: number,
+  led: readonly TopicPartition[],
+  place: OffsetsQuery['place'],
+) {
+  const queries = Array.from(numbersByTopic(led), ([name, partitions]) => {
+    return { to, place, name, partitions }
+  })
+  return flatPartitions(queries.length === 0 ? [] : await sendListOffsets(client, queries))
 }
 
 /** Sends one request. All queries must have the same `to` and `place`. */

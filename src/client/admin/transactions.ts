@@ -15,8 +15,8 @@ import {
   type TopicPartition,
 } from '../topic-partition.ts'
 import { type Completeness, flatPartitions, sendToAllNodes } from './requests.ts'
-import { fetchMetadata, sendAdmin, sendForPartitions } from './retries.ts'
-import { temporaryErrorIn } from '../temporary-errors.ts'
+import { fetchMetadata, sendAdmin, sendForPartitions, UNKNOWN_OUTCOME } from './retries.ts'
+import { hasUnknownOutcome, temporaryErrorIn } from '../temporary-errors.ts'
 
 export type DescribedTransaction = ResponseOf<
   typeof DescribeTransactions
@@ -73,13 +73,18 @@ export async function describeTransaction(
 
 /**
  * Aborts an open transaction by initializing a new producer with the same transactional id, which
- * also fences the old producer. Resolves with the Kafka error code.
+ * also fences the old producer. A repeat could fence its successor, so an unknown outcome rejects.
+ * Otherwise resolves with the Kafka error code.
  */
 export async function abortTransaction(
   client: Client,
   { transactionalId, transactionTimeoutMs }: DescribedTransaction,
 ): Promise<number> {
-  const errorCode = await initProducer(client, { transactionalId, transactionTimeoutMs })
+  const to = await new Coordinator(client, 'transaction', transactionalId).find()
+  const draft = { transactionalId, transactionTimeoutMs }
+  const { errorCode } = await sendAdmin(client, InitProducerId, draft, { to, isOnce: true })
+  if (hasUnknownOutcome(errorCode))
+    throw new KafkaError(errorCode, `${UNKNOWN_OUTCOME} for transactional id ${transactionalId}`)
   // Apache Kafka returns CONCURRENT_TRANSACTIONS while it is still writing the abort markers.
   return errorCode === errors.CONCURRENT_TRANSACTIONS ? errors.NONE : errorCode
 }
@@ -90,23 +95,13 @@ export async function fenceProducer(
   transactionalId: string,
   transactionTimeoutMs: number,
 ): Promise<void> {
-  const retries = [errors.CONCURRENT_TRANSACTIONS]
-  const errorCode = await initProducer(client, { transactionalId, transactionTimeoutMs }, retries)
+  const { errorCode } = await new Coordinator(client, 'transaction', transactionalId).request({
+    send: (to) => client.send(InitProducerId, { transactionalId, transactionTimeoutMs }, { to }),
+    errorOf: (response) => response.errorCode,
+    retries: [errors.CONCURRENT_TRANSACTIONS],
+  })
   if (errorCode === errors.NONE) return
   throw new KafkaError(errorCode, `InitProducerId failed for transactional id ${transactionalId}`)
-}
-
-async function initProducer(
-  client: Client,
-  draft: { readonly transactionalId: string; readonly transactionTimeoutMs: number },
-  retries: readonly number[] = [],
-): Promise<number> {
-  const response = await new Coordinator(client, 'transaction', draft.transactionalId).request({
-    send: (to) => client.send(InitProducerId, draft, { to }),
-    errorOf: ({ errorCode }) => errorCode,
-    retries,
-  })
-  return response.errorCode
 }
 
 /**

@@ -90,8 +90,8 @@ export class Coordinator {
         const response = await send(to)
         const code = errorOf(response) ?? errors.NONE
         if (COORDINATOR_ERRORS.has(code)) this.invalidate()
-        const isRetriable = isTemporary(code) || retries.includes(code)
-        if (!isRetriable || !(await backoff.wait())) return response
+        if (!isTemporary(code) && !retries.includes(code)) return response
+        if (!(await backoff.wait(new KafkaError(code, 'A request failed')))) return response
       } catch (error) {
         this.invalidate()
         if (!this.#client.isTransient(error) || !(await backoff.wait(error))) throw error

@@ -129,5 +129,6 @@ export async function purge(
 ): Promise<void> {
   const found = await client.topic(topic)
   const to = found.partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? -1
-  await deleteRecordsAt(client, to, [{ topic, partition, offset: before }])
+  // The worker waits for this call, and the next purge makes up for a failure.
+  await deleteRecordsAt(client, to, [{ topic, partition, offset: before }], 0)
 }
