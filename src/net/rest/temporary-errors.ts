@@ -33,7 +33,9 @@ export function retryAfterMsOf(
 ): number | undefined {
   if (!TEMPORARY_STATUSES.has(status)) return undefined
   const isSeconds = /^[\d.]+$/.test(retryAfter)
-  const ms = isSeconds ? Number(retryAfter) * 1000 : parsedTime(retryAfter) - clock.now()
+  // The asctime format names no time zone, but means UTC too (RFC 9110, 5.6.7).
+  const date = retryAfter.replace(/(?<=:\d\d \d{4})$/, ' GMT')
+  const ms = isSeconds ? Number(retryAfter) * 1000 : parsedTime(date) - clock.now()
   return ms > 0 ? Math.min(ms, MAX_RETRY_AFTER_MS) : 0
 }
 

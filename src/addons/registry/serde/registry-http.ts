@@ -74,6 +74,8 @@ const REGISTER_TIMEOUT_MS = 25_000
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
 /** How long a client with `onOutage` retries a request. */
 const REPORTED_RETRY_MS = 30_000
+/** How many reset connections a request survives. A port with another protocol resets them all. */
+const MAX_RESETS = 3
 
 interface Request {
   readonly method: string
@@ -81,6 +83,7 @@ interface Request {
   readonly body: object | undefined
   /** Whether a failed attempt may have taken effect. */
   mayBeApplied: boolean
+  resets: number
 }
 
 export class RegistryHttp {
@@ -99,7 +102,7 @@ export class RegistryHttp {
   /** Resolves with the parsed response. Rejects with RegistryError. */
   async call(method: string, path: string, body?: object): Promise<unknown> {
     const { clock, onOutage, timeoutMs = TIMEOUT_MS } = this.#options
-    const request: Request = { method, path, body, mayBeApplied: false }
+    const request: Request = { method, path, body, mayBeApplied: false, resets: 0 }
     try {
       return await this.#retries.run(clock, () => this.#callAny(request), {
         timeoutMs: onOutage === undefined ? timeoutMs : REPORTED_RETRY_MS,
@@ -166,10 +169,13 @@ export class RegistryHttp {
       timeoutMs,
       idle: isIdempotent(request) ? idle : undefined,
       onSend: () => (isSent = true),
-    }).catch((error: Error) => {
+    }).catch((error: Error & { readonly code?: string }) => {
       request.mayBeApplied ||= isSent
       const why = describeConnectionError(error)
-      throw new RegistryError(`Cannot reach the schema registry at ${url.origin}: ${why}`, 0)
+      const text = `Cannot reach the schema registry at ${url.origin}: ${why}`
+      const isRetried =
+        error.code === 'ECONNRESET' && isRepeatable(request) && request.resets++ < MAX_RESETS
+      throw new RegistryError(text, 0, undefined, isRetried ? { retryAfterMs: 0 } : {})
     })
     const json = parsedOrNull(response.body) as { message?: unknown; error_code?: unknown } | null
     if (response.status >= 200 && response.status < 300) return json

@@ -62,7 +62,9 @@ export async function checkSchema(
     // Without a rule, Apicurio checks for BACKWARD but registers every valid schema. Without
     // `verbose`, registries report an invalid schema as an error.
     await reasonsAt(registry, subject, schema, end)
-    return []
+    // Redpanda rejects a change of type under every level.
+    const latest = await registry.storedVersion(subject, 'latest').catch(nullIfRejected)
+    return latest === null || latest.type === schema.type ? [] : reasons
   }
   const checkAll = () =>
     check('').catch((error: RegistryError) => {

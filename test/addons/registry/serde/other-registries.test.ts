@@ -52,8 +52,15 @@ const PRODUCTS: Record<string, Product> = {
     if (isMissing || url.pathname === '/config/new') return reply(404, { error_code: 404 })
     return serve(withoutPaging(call))
   },
-  Redpanda: async (call, serve, url) =>
-    isCheckOfAll(url) ? reply(404, { message: 'Not found' }) : serve(withoutPaging(call)),
+  Redpanda: async (call, serve, url) => {
+    if (isCheckOfAll(url)) return reply(404, { message: 'Not found' })
+    // All versions of a subject have one type, whatever the level.
+    const isOtherType = typeof call.body === 'string' && call.body.includes('"schemaType"')
+    if (!isOtherType || url.pathname === '/subjects/o') return serve(withoutPaging(call))
+    return url.pathname.startsWith('/compatibility/')
+      ? reply(200, { is_compatible: false })
+      : reply(409, { error_code: 409 })
+  },
 }
 
 describe.each(Object.entries(PRODUCTS))('like %s', (_, product) => {
@@ -98,6 +105,20 @@ describe.each(Object.entries(PRODUCTS))('like %s', (_, product) => {
     expect(await play(client.subjects())).toEqual(['a', 'b', 'c', 'd', 'o'])
     expect((await play(client.subjectsOf(1))).toSorted()).toEqual(['a', 'b', 'c', 'd', 'o'])
   })
+})
+
+test.each([
+  ['Samsa', true],
+  ['Redpanda', false],
+])('under NONE, a check of another type agrees with %s', async (name, isAccepted) => {
+  const { serve, connect, play, direct } = await standIn()
+  const send: Send = (call) => PRODUCTS[name](call, serve, new URL(call.target, 'http://localhost'))
+  const client = connect({ send })
+  const schema = { type: 'JSON', text: '{}' } as const
+  await play(direct.setCompatibility('', 'NONE'))
+  const { reasons } = await play(checkSchema(client, 'o', schema, undefined))
+  const added = await play(addVersion(client, 'o', schema)).catch(() => undefined)
+  expect([reasons.length === 0, added !== undefined]).toEqual([isAccepted, isAccepted])
 })
 
 test('a check compares with the latest version of the same compatibility group', async () => {

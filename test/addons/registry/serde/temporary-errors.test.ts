@@ -1,11 +1,11 @@
 // Injects temporary errors into each request that an operation of the registry client sends.
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { silentLogger } from '../../../../base/logger.ts'
 import { openRegistryPort } from '../../../../src/addons/registry/index.ts'
 import { openValueSerde, RegistryClient } from '../../../../src/addons/registry/serde/index.ts'
 import type { RegistryError } from '../../../../src/addons/registry/serde/index.ts'
 import * as admin from '../../../../src/addons/registry/serde/subject-admin.ts'
-import { TEMPORARY_STATUSES } from '../../../../src/net/rest/temporary-errors.ts'
+import { retryAfterMsOf, TEMPORARY_STATUSES } from '../../../../src/net/rest/temporary-errors.ts'
 import { order, reply, type Send, standIn, V1, V3 } from './stand-in.ts'
 
 const ITEM = { type: 'PROTOBUF', text: 'syntax = "proto3"; message Item {}' } as const
@@ -214,4 +214,41 @@ test('a registration that ends with a server error has an unknown outcome', asyn
     play(client.submit('o', V3, { isLookUp })).catch((error) => error)
   expect((await errorOf(false)).message).toContain('The outcome is unknown.')
   expect((await errorOf(true)).isOutcomeUnknown).toBe(false)
+})
+
+test('a reset connection is retried briefly, but never for a deletion', async () => {
+  const { clock, network, connect, play } = await standIn()
+  const address = { host: '127.0.0.1', port: 2 }
+  const server = await openRegistryPort({ network, clock, log: silentLogger, address })
+  server.serve(async () => ({ type: 'application/json', body: '[1]' }))
+  let resets = 0
+  const resetting: typeof network.connect = (to, events, connected, tls) => {
+    const bytes: typeof events.bytes = resets-- > 0 ? () => events.closed(null) : events.bytes
+    return network.connect(to, { ...events, bytes }, connected, tls)
+  }
+  const after = (count: number, operation: Operation) => {
+    resets = count
+    const own = Object.create(network, { connect: { value: resetting } })
+    return play(operation(connect({ url: 'http://localhost:2', network: own })))
+  }
+  expect(await after(2, (client) => client.versions('o'))).toEqual([1])
+  const deletion = after(1, (client) => admin.deleteVersions(client, 'o', 'latest', false))
+  await expect(deletion).rejects.toMatchObject({ isOutcomeUnknown: true })
+  // A port that speaks another protocol resets every connection.
+  const start = clock.monotonic()
+  const read = after(Infinity, (client) => client.versions('o'))
+  await expect(read).rejects.toMatchObject({ status: 0, isTemporary: false })
+  expect(clock.monotonic() - start).toBeLessThan(500)
+})
+
+test.each([
+  'Sun, 06 Nov 2033 08:49:37 GMT',
+  'Sunday, 06-Nov-33 08:49:37 GMT',
+  'Sun Nov  6 08:49:37 2033',
+])('the Retry-After %s is in UTC, whatever the local time zone', async (retryAfter) => {
+  const { clock } = await standIn()
+  vi.stubEnv('TZ', 'America/New_York')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  vi.spyOn(clock, 'now').mockReturnValue(Date.UTC(2033, 10, 6, 8, 49, 30))
+  expect(retryAfterMsOf(clock, { status: 429, retryAfter })).toBe(7000)
 })
