@@ -106,7 +106,8 @@ export function offsetLagsIn(topic: string, places: GroupPositions, logs: Logs):
       const start = logs.starts.get(topic)?.get(partition) ?? null
       const end = logs.ends.get(topic)?.get(partition) ?? null
       const isDeleted = count !== undefined && partition >= count
-      const retained = place && end !== null ? retainedLag(place, start ?? 0, end) : null
+      const retained =
+        place && start !== null && end !== null ? retainedLag(place, start, end) : null
       const lag = retained && Math.max(0, retained)
       const committed = place?.offset ?? null
       const hold = logs.holds.get(`${topic} ${partition}`)

@@ -1,10 +1,13 @@
 // Samples a cluster for the Overview page. Most requests are batched per broker, and all open pages
 // share each sample. The response has a bounded size, however large the cluster is.
+import { plural } from '../../../base/number-text.ts'
+import { flatPartitions } from '../../client/admin/requests.ts'
 import { listTransactions } from '../../client/admin/transactions.ts'
 import { advertisedProblem, otherClusterProblem } from '../../client/connection/advertised.ts'
-import { type GroupOffsets, LATEST, topicOffsets } from '../../client/index.ts'
+import { type GroupOffsets, LATEST, type TopicMetadata, topicOffsets } from '../../client/index.ts'
+import { formatTopicPartition } from '../../client/topic-partition.ts'
 import type { ClusterSession } from './cluster-session.ts'
-import type { Overview, OverviewSample, TopicRate } from './contract.ts'
+import type { GroupLag, Overview, OverviewSample, TopicRate } from './contract.ts'
 import { errorMessageOf } from './errors.ts'
 import { LagMonitor } from './lag-monitor.ts'
 import {
@@ -44,6 +47,8 @@ export function describeOverview(session: ClusterSession): Promise<Overview> {
 interface EndOffsetsSample {
   readonly at: number
   readonly offsets: GroupOffsets
+  /** The partitions that `offsets` lacks, by `formatTopicPartition`. */
+  readonly unknown: ReadonlySet<string>
 }
 
 class ClusterMonitor {
@@ -85,16 +90,19 @@ class ClusterMonitor {
       failures.push(`Could not check ${what}. ${errorMessageOf(error)}`)
       return undefined
     }
-    const [rates, lags, transactions, reports, watched] = await Promise.all([
-      topicOffsets(client, topics, LATEST).then((ends) => this.#rates(ends), failed('throughput')),
+    const unlisted = new Set<number>()
+    const [throughput, lags, transactions, reports, watched] = await Promise.all([
+      topicOffsets(client, topics, LATEST).then(
+        (ends) => this.#throughput(topics, ends),
+        failed('throughput'),
+      ),
       this.#lags.sample().catch(failed('consumer groups')),
-      listTransactions(client, 'open', 'partial').catch(failed('transactions')),
+      listTransactions(client, 'open', unlisted).catch(failed('transactions')),
       session.reports({ about: 'clients' }).catch(failed('client errors')),
       session.reports({ about: 'problems' }).catch(failed('warnings')),
     ])
     if (quorum === 'lost') failures.push('Could not check leaders and replicas without a quorum.')
-    if (lags?.total.isPartial)
-      failures.push('Could not check all groups: a coordinator is unavailable.')
+    for (const gap of describeGaps(lags?.total, unlisted, throughput?.omitted)) failures.push(gap)
     const brokers = metadata.brokers.filter(({ nodeId }) => !metadata.silent.includes(nodeId))
     const check = brokers.length === 0 ? advertisedProblem : otherClusterProblem
     const wrong = await check(client, 'first')
@@ -118,14 +126,11 @@ class ClusterMonitor {
           ...transactionProblems(isHealthy ? (transactions ?? []) : [], at),
           ...clientProblems(reports ?? [], at),
         ]
-    const measured = rates?.reduce((sum, each) => sum + each.rate, 0) ?? null
+    const measured = throughput?.rates.reduce((sum, each) => sum + each.rate, 0) ?? null
     const rate = isOffline && measured === 0 ? null : measured
-    const recent = at - (this.#history.at(-1)?.at ?? at) > MAX_GAP_MS ? [] : this.#history
-    this.#history = [...recent, { at, rate, lag: lags?.total.lag ?? null }].slice(-MAX_HISTORY)
-    const intervalMs = pauseAfter(clock.monotonic() - startedAt)
-    this.#freshUntil = clock.monotonic() + intervalMs
+    this.#record({ at, rate, lag: lags?.total.lag ?? null })
     return {
-      intervalMs,
+      intervalMs: this.#pauseAfter(startedAt),
       brokers: (wrong ? metadata.brokers : brokers).length,
       topics: topics.length,
       partitions: topics.reduce((sum, { partitions }) => sum + partitions.length, 0),
@@ -133,7 +138,7 @@ class ClusterMonitor {
       rate,
       lag: lags?.total ?? { lag: null, unknownLags: 0 },
       history: this.#history,
-      busiestTopics: topItems(rates ?? [], (topic) => topic.rate),
+      busiestTopics: topItems(throughput?.rates ?? [], (topic) => topic.rate),
       laggingGroups: topItems(lags?.groups ?? [], (group) => group.lag ?? 0),
       ...limitProblems([...ofBrokers, ...ofApplications]),
       notices: restartNotices(diagnosed?.problems),
@@ -142,13 +147,40 @@ class ClusterMonitor {
     }
   }
 
-  /** Returns the rates since the previous sample, or undefined if there is no recent sample. */
-  #rates(offsets: GroupOffsets): TopicRate[] | undefined {
+  #record(sample: OverviewSample): void {
+    const gapMs = sample.at - (this.#history.at(-1)?.at ?? sample.at)
+    this.#history = [...(gapMs > MAX_GAP_MS ? [] : this.#history), sample].slice(-MAX_HISTORY)
+  }
+
+  /** Starts the pause after a sample, and returns its length. */
+  #pauseAfter(startedAt: number): number {
+    const now = this.#session.options.clock.monotonic()
+    const ms = Math.min(
+      MAX_INTERVAL_MS,
+      Math.max(MIN_INTERVAL_MS, PAUSE_FACTOR * (now - startedAt)),
+    )
+    this.#freshUntil = now + ms
+    return ms
+  }
+
+  /**
+   * Returns the rates since the previous sample, and the number of partitions that they omit.
+   * Returns undefined if there is no recent sample.
+   */
+  #throughput(
+    topics: readonly TopicMetadata[],
+    offsets: GroupOffsets,
+  ): { readonly rates: TopicRate[]; readonly omitted: number } | undefined {
     const before = this.#endOffsets
     const at = this.#session.options.clock.monotonic()
-    this.#endOffsets = { at, offsets }
+    const unknown = new Set(
+      flatPartitions(topics)
+        .filter(({ topic, partition }) => !offsets.get(topic)?.has(partition))
+        .map(formatTopicPartition),
+    )
+    this.#endOffsets = { at, offsets, unknown }
     if (before === undefined || at - before.at > MAX_GAP_MS) return undefined
-    return Array.from(offsets, ([topic, ends]) => {
+    const rates = Array.from(offsets, ([topic, ends]) => {
       let records = 0
       for (const [partition, end] of ends) {
         // A partition counts only if both samples have it. A recreated topic starts again at 0.
@@ -156,11 +188,16 @@ class ClusterMonitor {
       }
       return { topic, rate: (1000 * records) / (at - before.at) }
     })
+    return { rates, omitted: new Set([...unknown, ...before.unknown]).size }
   }
 }
 
-function pauseAfter(sampleMs: number): number {
-  return Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, PAUSE_FACTOR * sampleMs))
+/** Returns a message for each result that is partial. */
+function* describeGaps(lag: GroupLag | undefined, unlisted: Set<number>, unmeasured = 0) {
+  if (lag?.isPartial) yield 'Could not check all groups: a coordinator is unavailable.'
+  if (unlisted.size > 0) yield 'Could not check all transactions: a coordinator is unavailable.'
+  if (unmeasured > 0)
+    yield `Could not check the throughput of ${plural(unmeasured, 'partition')}: no leader responded.`
 }
 
 /** Returns the items with the highest positive values, highest first. */

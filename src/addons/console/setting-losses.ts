@@ -4,6 +4,7 @@ import { CONFIG_SOURCE, RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protoco
 import { errors } from '../../../protocol/errors.ts'
 import { type DescribedConfigs, describeConfigs } from '../../client/admin/configs.ts'
 import { logBounds } from '../../client/admin/lag.ts'
+import { partitionSizes } from '../../client/admin/log-dirs.ts'
 import { type Client, type TopicMetadata, topicOffsets } from '../../client/index.ts'
 import type { ConfigValue } from '../../config/keys/key.ts'
 import { topicKeys } from '../../config/keys/topic.ts'
@@ -11,7 +12,7 @@ import { parseLenient } from '../../config/value.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { SettingChange, SettingLoss } from './contract.ts'
 import { liveMetadata } from './leaders.ts'
-import { sizesOf } from './topics.ts'
+import { knownReplicas } from './topics.ts'
 
 const KEYS = ['cleanup.policy', 'retention.ms', 'retention.bytes'] as const
 type Config = DescribedConfigs['configs'][number]
@@ -161,7 +162,7 @@ async function lossesIn(
   const topics = affected.map(({ metadata }) => metadata)
   const [{ starts, ends }, sizes] = await Promise.all([
     logBounds(client, topics),
-    sizesOf(client, topics, Math.max),
+    knownReplicas(client, topics).then((replicas) => partitionSizes(replicas, Math.max)),
   ])
   const losses: SettingLoss[] = []
   for (const { metadata, change } of affected) {

@@ -11,7 +11,8 @@ import {
   type FailedDeletion,
 } from '../../client/admin/delete-all-records.ts'
 import { logBounds } from '../../client/admin/lag.ts'
-import { partitionSizes, replicasOn } from '../../client/admin/log-dirs.ts'
+import { partitionSizes, replicasOn, type StoredReplica } from '../../client/admin/log-dirs.ts'
+import { flatPartitions } from '../../client/admin/requests.ts'
 import {
   configsOf,
   createTopics,
@@ -94,20 +95,32 @@ function sumOf(offsets: ReadonlyMap<number, number> | undefined): number | null 
   return [...offsets.values()].reduce((sum, each) => sum + each, 0)
 }
 
-/**
- * Returns the total size of all replicas by topic and partition. Brokers that do not respond are
- * omitted.
- */
-export async function sizesOf(
+/** Returns the total size of all replicas by topic and partition, if every replica is known. */
+async function sizesOf(
   client: Client,
   topics: readonly TopicMetadata[],
-  combine = (sum: number, replicaBytes: number): number => sum + replicaBytes,
 ): Promise<Map<string, Map<number, number>>> {
+  const replicas = await knownReplicas(client, topics)
+  const sizes = partitionSizes(replicas, (sum, size) => sum + size)
+  const current = replicas.filter(({ isFuture }) => !isFuture)
+  const counts = partitionSizes(current, (count) => count + 1)
+  for (const { topic, partition, replicaNodes } of flatPartitions(topics)) {
+    const count = counts.get(topic)?.get(partition) ?? 0
+    if (count < replicaNodes.length) sizes.get(topic)?.delete(partition)
+  }
+  return sizes
+}
+
+/** Omits the replicas of brokers that do not respond. */
+export async function knownReplicas(
+  client: Client,
+  topics: readonly TopicMetadata[],
+): Promise<StoredReplica[]> {
   const nodes = new Set(
     topics.flatMap(({ partitions }) => partitions.flatMap(({ replicaNodes }) => replicaNodes)),
   )
   const found = Array.from(nodes, (to) => replicasOn(client, to, topics).catch(() => []))
-  return partitionSizes((await Promise.all(found)).flat(), combine)
+  return (await Promise.all(found)).flat()
 }
 
 async function policiesOf(client: Client, names: readonly string[]): Promise<Map<string, string>> {
