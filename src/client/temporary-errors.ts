@@ -37,6 +37,11 @@ export function hasUnknownOutcome(errorCode: number): boolean {
   return TEMPORARY_ERRORS[errorName(errorCode) as ErrorName] === 'unknown'
 }
 
+/** Words a failed write, as in "was not deleted". It makes no claim about an unknown outcome. */
+export function notDone(errorCode: number, verb: 'was' | 'were', participle: string): string {
+  return `${hasUnknownOutcome(errorCode) ? 'may not have been' : `${verb} not`} ${participle}`
+}
+
 /** Returns the first temporary error at any depth of a response, or NONE. */
 export function temporaryErrorIn(response: unknown): number {
   if (typeof response !== 'object' || response === null || ArrayBuffer.isView(response))

@@ -10,6 +10,7 @@ import {
   describeUsers,
   SCRAM_MECHANISMS,
 } from '../../client/admin/users.ts'
+import { hasUnknownOutcome, notDone } from '../../client/temporary-errors.ts'
 import { placeholderProblem } from '../../config/placeholder.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { Acl, AclsInfo, Mechanism, NewPassword, UserInfo, Seen } from './contract.ts'
@@ -54,9 +55,9 @@ export async function addAcls(
   const [first] = failures
   if (first === undefined) return
   const what =
-    failures.length === acls.length
+    failures.length === acls.length && !hasUnknownOutcome(first.errorCode)
       ? 'No ACL was added'
-      : `${failures.length} of ${acls.length} ACLs were not added`
+      : `${failures.length} of ${acls.length} ACLs ${notDone(first.errorCode, 'were', 'added')}`
   throw kafkaFailure(what, first.errorCode, first.errorMessage)
 }
 

@@ -20,6 +20,7 @@ import { mapOf } from './records.ts'
 import { ConsoleError, kafkaFailure, requireSeen } from './errors.ts'
 import { offsetsVersion } from './versions.ts'
 import { shiftWarning } from '../../client/admin/share-offsets.ts'
+import { notDone } from '../../client/temporary-errors.ts'
 
 export async function planReset(
   session: ClusterSession,
@@ -121,5 +122,5 @@ export async function deleteIdleGroup(
   )
   const { errorCode, errorMessage } = await deleteGroup(client, group)
   if (errorCode !== errors.NONE)
-    throw kafkaFailure('The group was not deleted', errorCode, errorMessage)
+    throw kafkaFailure(`The group ${notDone(errorCode, 'was', 'deleted')}`, errorCode, errorMessage)
 }

@@ -42,6 +42,7 @@ import { ConsoleError, kafkaFailure, requireSeen } from './errors.ts'
 import { topicVersion } from './versions.ts'
 import { isInternalTopic } from './own-topics.ts'
 import { requireWhole } from '../../client/admin/retries.ts'
+import { notDone } from '../../client/temporary-errors.ts'
 
 export async function listTopics(session: ClusterSession): Promise<TopicEntry[]> {
   const client = await session.client()
@@ -186,7 +187,7 @@ export async function createTopic(
   const outcomes = await createTopics(client, [{ name, ...counts, configs }])
   const { errorCode, errorMessage } = outcomes[0]!
   if (errorCode !== errors.NONE)
-    throw kafkaFailure('The topic was not created', errorCode, errorMessage)
+    throw kafkaFailure(`The topic ${notDone(errorCode, 'was', 'created')}`, errorCode, errorMessage)
   await waitForLeaders(client, name, 1)
 }
 
@@ -204,7 +205,11 @@ export async function addPartitions(
   await requireSeenTopic(client, name, seen)
   const { errorCode, errorMessage } = (await increasePartitions(client, [name], partitions))[0]!
   if (errorCode !== errors.NONE)
-    throw kafkaFailure('No partitions were added', errorCode, errorMessage)
+    throw kafkaFailure(
+      `The partitions ${notDone(errorCode, 'were', 'added')}`,
+      errorCode,
+      errorMessage,
+    )
   await waitForLeaders(client, name, partitions)
 }
 
@@ -244,7 +249,7 @@ export async function deleteTopic(
   await requireSeenTopic(client, name, seen)
   const { errorCode, errorMessage } = (await deleteTopics(client, [name]))[0]!
   if (errorCode !== errors.NONE)
-    throw kafkaFailure('The topic was not deleted', errorCode, errorMessage)
+    throw kafkaFailure(`The topic ${notDone(errorCode, 'was', 'deleted')}`, errorCode, errorMessage)
 }
 
 /** Deletes the records of a topic. New records continue from the current end offsets. */
@@ -258,7 +263,8 @@ export async function emptyTopic(
   await requireSeenTopic(client, name, seen)
   const failed = await (ends ? deleteBefore(client, name, ends) : deleteAllRecords(client, name))
   if (failed !== undefined) {
-    const what = `The records of partition ${failed.partition} were not deleted`
+    const outcome = notDone(failed.errorCode, 'were', 'deleted')
+    const what = `The records of partition ${failed.partition} ${outcome}`
     throw kafkaFailure(what, failed.errorCode, null)
   }
 }

@@ -6,7 +6,12 @@ import type { Api } from '../../../protocol/schema/message.ts'
 import { ClusterSession } from '../../../src/addons/console/cluster-session.ts'
 import { describeGroup } from '../../../src/addons/console/groups.ts'
 import { describeOverview } from '../../../src/addons/console/overview.ts'
-import { describeTopic, getTopicStats } from '../../../src/addons/console/topics.ts'
+import {
+  deleteTopic,
+  describeTopic,
+  emptyTopic,
+  getTopicStats,
+} from '../../../src/addons/console/topics.ts'
 import { errorResponseFor } from '../../../src/broker/handlers/dispatch/error-response.ts'
 import { deleteRecordsAt } from '../../../src/client/admin/delete-all-records.ts'
 import { commitOffsets, EARLIEST, Link } from '../../../src/client/index.ts'
@@ -92,4 +97,15 @@ test('a lag is unknown if the start of the log is', async () => {
   expect(await lag()).toBe(1)
   await failAt(session, 1, 'ListOffsets', `"timestamp":${EARLIEST}`)
   expect(await lag()).toBeNull()
+})
+
+test.each([
+  ['DeleteRecords', emptyTopic],
+  ['DeleteTopics', deleteTopic],
+])('a %s that timed out is not reported as undone', async (api, change) => {
+  const session = newSession()
+  for (const node of [1, 2]) await failAt(session, node, api)
+  await expect(harness.pass(change(session, { topic: 't' }))).rejects.toThrow(
+    'may not have been deleted: REQUEST_TIMED_OUT',
+  )
 })
