@@ -6,7 +6,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Client, TopicMetadata } from '../client.ts'
 import { byTopic, formatTopicPartition, type TopicPartition } from '../topic-partition.ts'
 import { flatPartitions } from './requests.ts'
-import { persist, sendForPartitions } from './retries.ts'
+import { type LedPartition, persist, sendForPartitions } from './retries.ts'
 import { LATEST, sendOffsetLookup } from './topic-offsets.ts'
 
 /** In DeleteRecords, this offset stands for the high watermark. */
@@ -83,7 +83,7 @@ export async function deleteRecordsAt(
     ...one,
     offset: ends.get(formatTopicPartition(one)) ?? one.offset,
   })
-  const send = async (leader: number, own: readonly Deletion[]) => {
+  const send = async (leader: number, own: readonly (Deletion & LedPartition)[]) => {
     const unknown = own.map(withEnd).filter(({ offset }) => offset === TO_HIGH_WATERMARK)
     const failed: (DeletionResult & TopicPartition)[] = []
     for (const found of await sendOffsetLookup(client, leader, unknown, LATEST)) {
