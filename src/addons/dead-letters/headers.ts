@@ -113,8 +113,10 @@ export function originOf(headers: readonly Header[]): Origin | undefined {
   for (const { origin: prefix, isSpring } of lastConventions(headers)) {
     if (prefix === undefined) continue
     // Spring can add an origin for each topic that the record has passed.
-    const original = (name: string): Uint8Array | null | undefined =>
-      headers[isSpring ? 'find' : 'findLast'](({ key }) => key === prefix + name)?.value
+    const original = (name: string): Uint8Array | null | undefined => {
+      const wanted = prefix + name
+      return headers[isSpring ? 'find' : 'findLast'](({ key }) => key === wanted)?.value
+    }
     // Some applications use Spring's names, but write the numbers as text.
     const numberOf = (bytes: Uint8Array | null | undefined, size: number): number | null =>
       decimalOf(bytes) ?? (isSpring && bytes?.length === size ? bigEndianOf(bytes) : null)
@@ -163,8 +165,13 @@ function textOf(bytes: Uint8Array | null | undefined): string | undefined {
 }
 
 function decimalOf(bytes: Uint8Array | null | undefined): number | null {
-  const text = textOf(bytes) ?? ''
-  return /^\d{1,15}$/.test(text) ? Number(text) : null
+  if (!bytes?.length || bytes.length > 15) return null
+  let number = 0
+  for (const byte of bytes) {
+    if (byte < 0x30 || byte > 0x39) return null
+    number = number * 10 + byte - 0x30
+  }
+  return number
 }
 
 /** Returns null for a negative number, with which Java says that there is none. */
