@@ -1,10 +1,9 @@
 // The rule for split keys: an application stops if records that must meet, with the same key and
 // window, have reached different tasks.
 import { bytesOf } from '../../../../protocol/records/binary.ts'
-import { StreamsError } from '../errors.ts'
+import { START_AGAIN, StreamsError } from '../errors.ts'
 import { describeKey } from '../failure-policy.ts'
 import type { Meeting, Side } from '../meetings.ts'
-import { START_AGAIN } from '../runtime/topics.ts'
 import type { SourceNode, Topology } from '../topology.ts'
 import type { Place, Split } from './key-places.ts'
 

@@ -2,7 +2,7 @@
 // partitions. Internal topics keep their partition counts, because keys would otherwise be
 // separated from their state.
 import { type Client, committedOffsets } from '../../../client/index.ts'
-import { isStreamsError, StreamsError } from '../errors.ts'
+import { isStreamsError, START_AGAIN, StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
 import { keepOnlyCompaction } from './changelog-cleanup.ts'
 import { canPassStoreName, isGeneratedName } from '../describe.ts'
@@ -14,7 +14,6 @@ import {
   createInternalTopics,
   findMissingTopics,
   RESTORE_COUNT,
-  START_AGAIN,
 } from './topics.ts'
 
 export interface PlannerOptions {

@@ -3,16 +3,12 @@
 import { errors } from '../../../../protocol/errors.ts'
 import { type Client, hasCode, KafkaError } from '../../../client/index.ts'
 import { printedCommand } from '../../../client/printed-command.ts'
-import { StreamsError } from '../errors.ts'
+import { START_AGAIN, StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
 import { deleteRecordsAt } from '../../../client/admin/delete-all-records.ts'
 import { configsOf, ensureTopics } from '../../../client/admin/topics.ts'
 import type { InternalTopic, Names } from './plan.ts'
 
-/** The old results would otherwise stay among the new ones. */
-export const START_AGAIN =
-  'stop all instances, call await streams.reset() once before start(), and change or recreate ' +
-  'the output topics'
 export const RESTORE_COUNT = `restore that count with repartition(). Or, to start again, ${START_AGAIN}`
 
 /**

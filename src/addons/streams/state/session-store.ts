@@ -94,11 +94,6 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
     this.write(this.codec.idOf(key), window, this.codec.storedOf(value, window.end))
   }
 
-  /** Like `put`, with a value that is already serialized. */
-  putSerialized({ key, window }: Windowed<K>, valueBytes: Uint8Array | null): void {
-    this.write(this.codec.idOf(key), window, storedOf(valueBytes, window.end))
-  }
-
   read(id: string, { start, end }: Window): Stored | null {
     return this.#sessions.get({ id, time: end, tie: start })
   }

@@ -2,9 +2,8 @@
 // now, and rejects a run whose results would be wrong. It changes nothing, so the next attempt
 // finds the same. A task that opens commits the new topology, which ends an accepted change.
 import { committedOffsetsAndMetadata } from '../../../../client/index.ts'
-import { StreamsError } from '../../errors.ts'
+import { START_AGAIN, StreamsError } from '../../errors.ts'
 import { inputsOf } from '../../runtime/plan.ts'
-import { START_AGAIN } from '../../runtime/topics.ts'
 import type { Change, Comparison } from './comparison.ts'
 import { layoutOf } from './layout.ts'
 import { compareOffsets } from './offsets.ts'
