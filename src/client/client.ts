@@ -1,7 +1,6 @@
 // A small Kafka client that discovers brokers, negotiates API versions and caches partition
 // leaders, like NetworkClient and Metadata in the Java client. The command line, tests and tools
 // use it, and Consumer and Producer are built on it.
-import { isError } from '../../base/built-in-types.ts'
 import { type Clock, yieldToEventLoop } from '../../base/clock.ts'
 import { Deadlines } from '../../base/deadlines.ts'
 import { Backoff, retry, type RetryOptions } from '../../base/retry.ts'
@@ -12,9 +11,10 @@ import { ENDPOINT_TYPE } from '../../protocol/codes.ts'
 import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
 import type { Api, ResponseOf } from '../../protocol/schema/message.ts'
 import type { Address, Network } from '../net/network.ts'
-import { LoginRejected, LoginInterrupted, TlsFailure } from '../net/session.ts'
+import { type OnSilence, reportingSilence } from '../net/silence.ts'
 import { type Peer, PeerError } from '../net/peer.ts'
 import { ClientError, hasRetriableCode, isRetriableError, KafkaError } from './errors.ts'
+import { firstLink } from './connection/first-link.ts'
 import { Link } from './connection/link.ts'
 import { errors } from '../../protocol/errors.ts'
 import { type CommandTarget, formatAddress } from './printed-command.ts'
@@ -40,6 +40,8 @@ export interface ClientOptions {
   readonly hasOwnRetries?: boolean
   /** Called once if a request has been retried for several seconds. */
   readonly onOutage?: ((error: Error) => void) | undefined
+  /** Called for each request or new connection that gets no response for several seconds. */
+  readonly onSilence?: OnSilence | undefined
   /**
    * How long a new connection may take to connect and negotiate API versions, in milliseconds. By
    * default, each step is limited only by the request timeout.
@@ -160,33 +162,22 @@ export class Client {
 
   async bootstrap(): Promise<Link> {
     if (this.#isClosed) throw new ClientError('CLOSED', 'The client is closed')
-    const failures: string[] = []
-    let closedByServer: unknown
-    let rejection: ClientError | undefined
-    for (const address of this.#addresses()) {
-      try {
-        const link = await this.#link(address)
-        this.#cache.lastResponder ??= address
-        return link
-      } catch (error) {
-        if (error instanceof ClientError) throw error
-        if (error instanceof PeerError && error.cause instanceof LoginRejected) {
-          const reason = error.cause.message.replace(/^Authentication failed: /, '')
-          const step = error.cause instanceof TlsFailure ? 'TLS handshake' : 'Authentication'
-          const what = `${step} with ${formatAddress(address)} failed: ${reason}`
-          rejection = new ClientError('LOGIN_REFUSED', what, error)
-          if (!(error.cause instanceof LoginInterrupted)) break
-        }
-        if (isClosedByServer(error)) closedByServer ??= error
-        failures.push(isError(error) ? error.message : String(error))
-      }
-    }
-    if (rejection !== undefined) throw rejection
-    throw new ClientError(
-      'NO_BROKER',
-      `No broker is reachable (${failures.join('; ')})`,
-      closedByServer,
-    )
+    const addresses = this.#addresses()
+    const link = await (this.#ifOpen(addresses[0]) ??
+      firstLink(addresses, {
+        clock: this.clock,
+        onSilence: this.#options.onSilence,
+        open: (address) => this.#link(address),
+        onSlow: (address) => this.#markFailed(formatAddress(address)),
+      }))
+    this.#cache.lastResponder ??= link.peer.address
+    return link
+  }
+
+  /** Spares the requests on an open connection the alarms that a new one needs. */
+  #ifOpen(address: Address | undefined): Promise<Link> | undefined {
+    const known = address && this.#links.get(formatAddress(address))
+    return known?.link?.isOpen() ? known.opened : undefined
   }
 
   /**
@@ -253,7 +244,8 @@ export class Client {
       throw new ClientError('NO_NODE', why)
     }
     try {
-      return await this.#link(address)
+      return await (this.#ifOpen(address) ??
+        reportingSilence(this.#options, () => formatAddress(address), this.#link(address)))
     } catch (error) {
       this.#forgetLeader(nodeId)
       throw this.#toUnreachableError(address, error)
@@ -502,6 +494,7 @@ export class Client {
       clientId: this.#options.clientId ?? 'samsa',
       requestTimeoutMs: this.requestTimeoutMs,
       setupTimeoutMs: this.#options.setupTimeoutMs,
+      onSilence: this.#options.onSilence,
       maxFrameBytes: MAX_RESPONSE_BYTES,
       maxInFlight: 1000,
     }
@@ -532,16 +525,6 @@ export class Client {
     )
     return opened
   }
-}
-
-/**
- * Returns whether a server accepted the connection but then closed it or sent an invalid response.
- * For example, a plaintext listener resets the connection during a TLS handshake.
- */
-function isClosedByServer(error: unknown): boolean {
-  if (!(error instanceof PeerError)) return false
-  const { code } = (error.cause ?? {}) as { readonly code?: string }
-  return ['CONNECTION_LOST', 'MALFORMED_REPLY'].includes(error.code) || code === 'ECONNRESET'
 }
 
 function isUnknown(code: number): boolean {

@@ -65,6 +65,8 @@ export class ClientError extends Error {
     | 'CLOSED'
   /** With UNSUPPORTED_VERSION, the name of the API if the broker has no version in common. */
   declare api?: string
+  /** With NO_BROKER, whether an address neither responded nor refused the connection. */
+  declare hasTimedOut?: boolean
 
   constructor(code: ClientError['code'], message: string, cause?: unknown) {
     super(message, cause === undefined ? {} : { cause })

@@ -163,7 +163,7 @@ async function forEachSubject(
 }
 
 /** Returns an error handler that suggests a similar subject for one that does not exist. */
-export function explainMissing({ registry }: Run, subject: string) {
+export function explainMissing({ registry, options }: Run, subject: string) {
   return async (error: unknown): Promise<never> => {
     if (!isSchemaError(error) || error.code !== SUBJECT_NOT_FOUND) throw error
     const subjects = await registry.subjects()
@@ -171,7 +171,10 @@ export function explainMissing({ registry }: Run, subject: string) {
     if (subjects.includes(subject)) throw error
     const near =
       subjects.find((each) => each === `${subject}-value`) ?? likelyTypo(subject, subjects)
-    const hint = near === undefined ? "Run 'samsa schemas' for a list." : `Did you mean ${near}?`
+    // The URL is not repeated, because it may hold a password.
+    const same = options['schema-registry'] === undefined ? '' : ' with the same --schema-registry'
+    const hint =
+      near === undefined ? `Run 'samsa schemas'${same} for a list.` : `Did you mean ${near}?`
     throw new StartFailure(`Subject ${subject} does not exist. ${hint}`, EXIT_FAILURE, error)
   }
 }

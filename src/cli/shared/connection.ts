@@ -10,6 +10,7 @@ import { TlsClosed } from '../../net/session.ts'
 import { splitList } from './arguments.ts'
 import { type BrokerWait, waitForBroker } from './broker-wait.ts'
 import type { CommandContext } from './context.ts'
+import { waitNotices } from './wait-notices.ts'
 import { sandboxAdvice } from '../../net/denied-sockets.ts'
 import { IDENTIFY_TIMEOUT_MS, otherClusterProblem } from '../../client/connection/advertised.ts'
 
@@ -58,12 +59,15 @@ export async function withClient<Result>(
   const bootstrap = bootstrapOf(servers)
   const network = await context.network()
   const { clock, commandConfig } = context
-  const onOutage = ({ message }: Error): void => {
-    context.error(`samsa: ${message}; retrying\n`)
-  }
   const target = { bootstrap, commandConfig, isExplicit: servers !== undefined }
   const cluster = { network, bootstrap, target }
-  const client = new Client({ ...cluster, clock, clientId, requestTimeoutMs, onOutage })
+  const client = new Client({
+    ...cluster,
+    clock,
+    clientId,
+    requestTimeoutMs,
+    ...waitNotices(context),
+  })
   try {
     await (wait === undefined ? client.bootstrap() : waitForBroker(client, wait))
     await checkExpectedCluster(context, client)
@@ -134,6 +138,11 @@ export function toStartFailure(
     if (/\bEPERM\b/.test(error.message)) {
       const advice = sandboxAdvice('connections, even to local ports')
       return new StartFailure(`Cannot connect to ${tried} (EPERM). ${advice}`, EXIT_FAILURE, error)
+    }
+    if (error.hasTimedOut && error.cause === undefined) {
+      const advice = 'Check whether the broker is paused or overloaded, or behind a firewall'
+      const message = `No broker is responding at ${tried}. The connection timed out. ${advice}.`
+      return new StartFailure(message, EXIT_FAILURE, error)
     }
     const isUnresolved = ({ host }: Address): boolean =>
       ['ENOTFOUND', 'EAI_AGAIN'].some((code) => error.message.includes(`${code} ${host}`))

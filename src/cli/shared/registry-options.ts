@@ -1,14 +1,11 @@
 // The settings with which a command calls a schema registry.
-import { printable } from '../../../base/printable.ts'
 import type { RegistryOptions } from '../../addons/registry/serde/index.ts'
 import type { CommandContext } from './context.ts'
+import { waitNotices } from './wait-notices.ts'
 
 export async function registryOptions(
   context: CommandContext,
   url: string,
 ): Promise<RegistryOptions> {
-  const onOutage = ({ message }: Error): void => {
-    context.error(`samsa: ${printable(message.replace(/\.$/, ''))}; retrying\n`)
-  }
-  return { url, network: await context.network(), clock: context.clock, onOutage }
+  return { url, network: await context.network(), clock: context.clock, ...waitNotices(context) }
 }

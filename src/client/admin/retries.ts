@@ -1,5 +1,6 @@
 // Repeats admin requests after the errors of temporary-errors.ts and after lost connections, and
-// finds the controller, coordinator or leader again. A refused connection is not retried.
+// finds the controller, coordinator or leader again. A refused connection is retried only if an
+// earlier attempt has failed, because a failover is then under way.
 import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { DraftOf, Read, Shape } from '../../../protocol/schema/field.ts'
@@ -52,10 +53,13 @@ export async function persist<Response>(
       const isLost = isLostConnection(error)
       if (isOnce && isLost)
         throw new PeerError(error.code, `${error.message}. ${UNKNOWN_OUTCOME}`, error.cause)
-      code = error instanceof KafkaError ? error.errorCode : errors.NETWORK_EXCEPTION
-      const isRetried = isLost
-        ? !client.hasOwnRetries && client.isTransient(error)
-        : error instanceof KafkaError && isTemporary(code)
+      // A request that was not sent leaves the code of the previous attempt in place.
+      if (isLost) code = errors.NETWORK_EXCEPTION
+      if (error instanceof KafkaError) code = error.errorCode
+      const isRetried =
+        error instanceof KafkaError
+          ? isTemporary(error.errorCode)
+          : code !== undefined && !client.hasOwnRetries && client.isTransient(error)
       if (!isRetried || !(await backoff.wait(error))) throw error
     }
   }
@@ -102,7 +106,8 @@ export function requireWhole<Response>(response: Response, what: string): Respon
 
 /**
  * Asks the node `to` about groups that it was last known to coordinate. A group with a temporary
- * error is requested again from its current coordinator. Rejects if that error persists.
+ * error or a lost connection is requested again from its current coordinator. Rejects if that
+ * error persists.
  */
 export async function sendForGroups<Result extends { readonly groupId: string }>(
   client: Client,
@@ -110,16 +115,21 @@ export async function sendForGroups<Result extends { readonly groupId: string }>
   groupIds: readonly string[],
   send: (to: number, groupIds: readonly string[]) => Promise<readonly Result[]>,
 ): Promise<Result[]> {
-  const results = [...(await persist(client, () => send(to, groupIds), { errorOf: noError }))]
-  for (const [index, result] of results.entries()) {
-    if (temporaryErrorIn(result) === errors.NONE) continue
+  const attempt = async (previousError: number | undefined) =>
+    previousError === undefined ? send(to, groupIds) : undefined
+  const askCoordinator = async (groupId: string): Promise<Result> => {
     const { patienceMs } = client
-    const repeated = await new Coordinator(client, 'group', result.groupId, { patienceMs }).request(
-      {
-        send: async (coordinator) => (await send(coordinator, [result.groupId]))[0]!,
-      },
-    )
-    results[index] = requireWhole(repeated, `group ${result.groupId}`)
+    const result = await new Coordinator(client, 'group', groupId, { patienceMs }).request({
+      send: async (coordinator) => (await send(coordinator, [groupId]))[0]!,
+    })
+    return requireWhole(result, `group ${groupId}`)
+  }
+  const first = await persist(client, attempt, { errorOf: noError })
+  const results: Result[] = []
+  if (first === undefined) for (const id of groupIds) results.push(await askCoordinator(id))
+  for (const result of first ?? []) {
+    const isFinal = temporaryErrorIn(result) === errors.NONE
+    results.push(isFinal ? result : await askCoordinator(result.groupId))
   }
   return results
 }

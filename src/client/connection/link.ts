@@ -9,7 +9,9 @@ import type { VersionRange } from '../../../protocol/schema/versions.ts'
 import { versionsCall } from '../../net/negotiation.ts'
 import { Peer, PeerError } from '../../net/peer.ts'
 import type { Call, PeerOptions } from '../../net/peer.ts'
+import { describeSilence, type OnSilence, REPORT_SILENCE_MS } from '../../net/silence.ts'
 import { ClientError, KafkaError } from '../errors.ts'
+import { formatAddress } from '../printed-command.ts'
 
 /**
  * The first version of each API (by key) in which the client must wait out the throttle time. In
@@ -18,6 +20,9 @@ import { ClientError, KafkaError } from '../errors.ts'
  * other APIs, the client assumes in every version that the throttle time is still to come.
  */
 const CLIENT_THROTTLE_VERSIONS: Readonly<Record<number, number>> = { 0: 6, 1: 8 }
+
+/** A broker holds these requests until records arrive or other members of the group are ready. */
+const LONG_POLLS: ReadonlySet<string> = new Set(['Fetch', 'JoinGroup', 'ShareFetch', 'SyncGroup'])
 
 type ApiDescriptor = Pick<Api, 'key' | 'name' | 'versions'>
 
@@ -34,6 +39,7 @@ export interface LinkCall<Q extends Shape, R extends Shape> extends Omit<Call<Q,
 export interface LinkOptions extends PeerOptions {
   /** The total time allowed for connecting and negotiating API versions. */
   readonly setupTimeoutMs?: number | undefined
+  readonly onSilence?: OnSilence | undefined
 }
 
 export class Link {
@@ -46,6 +52,7 @@ export class Link {
   /** Set when a request has timed out, which closes the connection. */
   #timeout: PeerError | undefined
   #hasSentWithoutAcks = false
+  #pendingLongPolls = 0
 
   private constructor(options: LinkOptions) {
     this.#options = options
@@ -192,6 +199,7 @@ export class Link {
     return new Promise((resolve, reject) => {
       this.peer.call({ ...call, timeoutMs: Infinity }, (result) => {
         deadlines.cancel(deadline)
+        stopWatching?.()
         if (!('response' in result)) return reject(this.#timeout ?? result)
         const { throttleTimeMs = 0 } = result.response as { readonly throttleTimeMs?: number }
         if (throttleTimeMs > 0 && call.version >= (CLIENT_THROTTLE_VERSIONS[call.api.key] ?? 0)) {
@@ -199,6 +207,7 @@ export class Link {
         }
         resolve(result.response)
       })
+      const stopWatching = this.#watchForSilence(call.api)
       const expire = (): void => {
         const postponed = this.#throttledUntil + timeoutMs
         if (postponed > clock.monotonic()) {
@@ -209,6 +218,24 @@ export class Link {
       }
       let deadline = deadlines.set(clock.monotonic() + timeoutMs, expire)
     })
+  }
+
+  /** Long polls and quotas also delay later requests, so silence is expected during them. */
+  #watchForSilence(api: ApiDescriptor): (() => void) | undefined {
+    const { clock, deadlines, address, onSilence } = this.#options
+    if (onSilence === undefined) return undefined
+    if (LONG_POLLS.has(api.name)) {
+      this.#pendingLongPolls++
+      return () => this.#pendingLongPolls--
+    }
+    if (this.#pendingLongPolls > 0) return undefined
+    const report = (): void => {
+      const dueAt = this.#throttledUntil + REPORT_SILENCE_MS
+      if (dueAt > clock.monotonic()) deadline = deadlines.set(dueAt, report)
+      else onSilence(describeSilence(formatAddress(address)))
+    }
+    let deadline = deadlines.set(clock.monotonic() + REPORT_SILENCE_MS, report)
+    return () => deadlines.cancel(deadline)
   }
 
   #timeOut(what: string): void {

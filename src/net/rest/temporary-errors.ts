@@ -23,20 +23,30 @@ export interface HttpFailure extends Error {
   readonly retryAfterMs?: number | undefined
 }
 
-/** Returns the `retryAfterMs` of a response. Retry-After is a number of seconds or a date. */
-export function retryAfterMsOf(
-  clock: Clock,
-  {
-    status,
-    retryAfter = '',
-  }: { readonly status: number; readonly retryAfter?: string | undefined },
-): number | undefined {
-  if (!TEMPORARY_STATUSES.has(status)) return undefined
+interface StatusAndRetryAfter {
+  readonly status: number
+  readonly retryAfter?: string | undefined
+}
+
+/** Returns the `retryAfterMs` of a response. */
+export function retryAfterMsOf(clock: Clock, response: StatusAndRetryAfter): number | undefined {
+  if (!TEMPORARY_STATUSES.has(response.status)) return undefined
+  return Math.min(requestedWaitMs(clock, response), MAX_RETRY_AFTER_MS)
+}
+
+/** Returns a text such as "HTTP 429 (Retry-After: 20 s)". */
+export function describeStatus(clock: Clock, response: StatusAndRetryAfter): string {
+  const seconds = Math.ceil(requestedWaitMs(clock, response) / 1000)
+  return `HTTP ${response.status}${seconds > 0 ? ` (Retry-After: ${seconds} s)` : ''}`
+}
+
+/** Retry-After is a number of seconds or a date. */
+function requestedWaitMs(clock: Clock, { retryAfter = '' }: StatusAndRetryAfter): number {
   const isSeconds = /^[\d.]+$/.test(retryAfter)
   // The asctime format names no time zone, but means UTC too (RFC 9110, 5.6.7).
   const date = retryAfter.replace(/(?<=:\d\d \d{4})$/, ' GMT')
   const ms = isSeconds ? Number(retryAfter) * 1000 : parsedTime(date) - clock.now()
-  return ms > 0 ? Math.min(ms, MAX_RETRY_AFTER_MS) : 0
+  return ms > 0 ? ms : 0
 }
 
 export interface HttpRetryOptions {

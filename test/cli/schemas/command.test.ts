@@ -280,3 +280,12 @@ test('completes subjects and levels', async () => {
   expect(await complete(`delete --schema-registry ${url}`, {})).toBe('names\no-value\n')
   expect(await complete('compatibility --level')).toContain('\nFULL_TRANSITIVE\n')
 })
+
+test('the advice for a missing subject keeps --schema-registry, without its password', async () => {
+  const { samsa, url } = await setUp()
+  const option = `--schema-registry ${url.replace('//', '//user:secret@')}`
+  expect((await samsa(`schemas versions nope ${option}`)).error).toBe(
+    "samsa: Subject nope does not exist. Run 'bin/samsa schemas' with the same --schema-registry for a list.\n",
+  )
+  expect((await samsa('schemas versions nope')).error).toContain("schemas' for a list.")
+})

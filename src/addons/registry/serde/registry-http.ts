@@ -7,10 +7,12 @@ import type { Network } from '../../../net/network.ts'
 import { type CallResponse, callRest, type RestCall } from '../../../net/rest/call.ts'
 import { IdleConnections } from '../../../net/rest/idle-connections.ts'
 import {
+  describeStatus,
   HttpRetries,
   retryAfterMsOf,
   TEMPORARY_STATUSES,
 } from '../../../net/rest/temporary-errors.ts'
+import { type OnSilence, reportingSilence } from '../../../net/silence.ts'
 import type { ClientTls } from '../../../net/tls-network.ts'
 import { truncateText } from '../formats/errors.ts'
 
@@ -32,6 +34,8 @@ export interface RegistryHttpOptions {
    * timeout, so that the caller can report the error.
    */
   readonly onOutage?: (error: Error) => void
+  /** Called for each request that gets no response for several seconds. */
+  readonly onSilence?: OnSilence
   /** Replaces HTTP, for a registry in this process. */
   readonly send?: (call: RestCall) => Promise<Pick<CallResponse, 'status' | 'body' | 'retryAfter'>>
 }
@@ -149,7 +153,7 @@ export class RegistryHttp {
     const user = login ? `${login.username}:${login.password}` : credentialsOf(url)
     const idle = getOrCreate(this.#idle, url, () => new IdleConnections(clock))
     let isSent = false
-    const response = await send({
+    const sent = send({
       to: {
         host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
         port: Number(url.port || (isSecure ? 443 : 80)),
@@ -169,10 +173,13 @@ export class RegistryHttp {
       timeoutMs,
       idle: isIdempotent(request) ? idle : undefined,
       onSend: () => (isSent = true),
-    }).catch((error: Error & { readonly code?: string }) => {
+    })
+    const server = `the schema registry at ${url.origin}`
+    const watched = reportingSilence(this.#options, () => server, sent)
+    const response = await watched.catch((error: Error & { readonly code?: string }) => {
       request.mayBeApplied ||= isSent
       const why = describeConnectionError(error)
-      const text = `Cannot reach the schema registry at ${url.origin}: ${why}`
+      const text = `Cannot reach ${server}: ${why}`
       const isRetried =
         error.code === 'ECONNRESET' && isRepeatable(request) && request.resets++ < MAX_RESETS
       throw new RegistryError(text, 0, undefined, isRetried ? { retryAfterMs: 0 } : {})
@@ -182,13 +189,16 @@ export class RegistryHttp {
     request.mayBeApplied ||= TEMPORARY_STATUSES.get(response.status) === 'maybe-applied'
     const message =
       typeof json?.message === 'string' ? startOf(json.message, 2000) : truncateText(response.body)
+    const reason = message.replaceAll(/\p{Cc}+/gu, ' ').trim()
+    const text =
+      `The schema registry at ${url.origin} returned ${describeStatus(clock, response)}` +
+      (reason === '' ? '.' : `: ${reason}`)
     const hint =
       response.status === 401 && user === undefined
         ? ' Add credentials to the URL as USER:PASSWORD@HOST.'
         : ''
     throw new RegistryError(
-      `The schema registry at ${url.origin} returned HTTP ${response.status}: ` +
-        `${message.replaceAll(/\p{Cc}+/gu, ' ')}${hint}`,
+      text + hint,
       response.status,
       typeof json?.error_code === 'number' ? json.error_code : undefined,
       { retryAfterMs: retryAfterMsOf(clock, response) },

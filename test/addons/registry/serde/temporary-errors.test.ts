@@ -1,6 +1,7 @@
 // Injects temporary errors into each request that an operation of the registry client sends.
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { silentLogger } from '../../../../base/logger.ts'
+import { sleep } from '../../../../base/retry.ts'
 import { openRegistryPort } from '../../../../src/addons/registry/index.ts'
 import { openValueSerde, RegistryClient } from '../../../../src/addons/registry/serde/index.ts'
 import type { RegistryError } from '../../../../src/addons/registry/serde/index.ts'
@@ -251,4 +252,25 @@ test.each([
   onTestFinished(() => void vi.unstubAllEnvs())
   vi.spyOn(clock, 'now').mockReturnValue(Date.UTC(2033, 10, 6, 8, 49, 30))
   expect(retryAfterMsOf(clock, { status: 429, retryAfter })).toBe(7000)
+})
+
+test.each([
+  [{ status: 429, body: 'Later', retryAfter: '120' }, /HTTP 429 \(Retry-After: 120 s\): Later$/],
+  [{ status: 503, body: '\n' }, /HTTP 503\. The outcome is unknown/],
+  [{ status: 401, body: '' }, /HTTP 401\. Add credentials/],
+])('describes the response %j', async (response, expected) => {
+  const { connect, play } = await standIn()
+  const client = connect({ send: async () => response })
+  await expect(play(client.setCompatibility('o', 'NONE'))).rejects.toThrow(expected)
+})
+
+test('reports a request without a response, and no other', async () => {
+  const { clock, serve, connect, play } = await standIn()
+  const onSilence = vi.fn<(message: string) => void>()
+  const send: Send = (call) => sleep(clock, 6000).then(() => serve(call))
+  await play(connect({ send: serve, onSilence }).versions('o'))
+  await play(connect({ send, onSilence }).versions('o'))
+  expect(onSilence.mock.calls).toEqual([
+    ['No response from the schema registry at http://localhost:8081 for 5 s'],
+  ])
 })
