@@ -53,9 +53,7 @@ export function topicNames(operator: string, topics: string | readonly string[])
   const list: readonly unknown[] = Array.isArray(topics) ? topics : [topics]
   return list.map((topic) => {
     if (typeof topic === 'string' && topic !== '') return topic
-    const hint = isPattern(topic)
-      ? '. A pattern is supported only by stream(), and not inside an array'
-      : ''
+    const hint = isPattern(topic) ? '. A pattern is supported only by stream()' : ''
     throw invalid(`${operator} expects topic names, but got ${kindOf(topic)}${hint}`)
   })
 }

@@ -1,7 +1,7 @@
 // Counts the records that enter and leave each step of a topology, over all tasks of an instance.
 import type { Serde } from './serdes.ts'
 import type { StateStore } from './state/state-store.ts'
-import type { Topology, TopologyNode } from './topology.ts'
+import { describeInputs, type Topology, type TopologyNode } from './topology.ts'
 
 /** The number of records that one step of a topology has received and passed on. */
 export interface StepCounts {
@@ -74,7 +74,7 @@ export class RecordCounts {
 }
 
 function topicOf(node: TopologyNode): string | undefined {
-  if (node.kind === 'source') return node.pattern?.source ?? node.topics.join(', ')
+  if (node.kind === 'source') return describeInputs(node)
   return node.kind === 'sink' && typeof node.topic === 'string' ? node.topic : undefined
 }
 

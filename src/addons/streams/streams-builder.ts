@@ -54,14 +54,21 @@ export class StreamsBuilder {
   })
 
   /**
-   * Creates a stream from one or more topics, or from all topics whose entire name matches a
-   * pattern.
+   * Creates a stream from one or more topics, and from all topics whose entire name matches a
+   * pattern. To read a matching topic to which the stream's own records are written, name it too,
+   * as in `[/orders-.+/, 'orders-retry']`.
    */
   stream<K, V>(
-    topics: string | readonly string[] | RegExp,
+    topics: string | RegExp | readonly (string | RegExp)[],
     consumed: Consumed<K, V>,
   ): KStream<K, V> {
-    const list = isPattern(topics) ? topics : topicNames('stream', topics)
+    const list = [topics].flat()
+    topicNames(
+      'stream',
+      list.filter((one): one is string => !isPattern(one)),
+    )
+    if (list.filter(isPattern).length > 1)
+      throw invalid('stream expects at most one pattern: combine them with |')
     requireSerdes('stream', consumed)
     const name = this.#graph.newName('KSTREAM-SOURCE-')
     return new KStream(this.#source(name, list, consumed))
@@ -115,7 +122,7 @@ export class StreamsBuilder {
 
   #source<K, V>(
     name: string,
-    topics: readonly string[] | RegExp,
+    topics: readonly (string | RegExp)[],
     consumed: Consumed<K, V>,
   ): Stage<K, V> {
     this.#graph.topology.add(sourceNode(name, topics, consumed))
@@ -133,14 +140,16 @@ function requireTopic(operator: string, topic: string): void {
 
 function sourceNode<K, V>(
   name: string,
-  topics: readonly string[] | RegExp,
+  topics: readonly (string | RegExp)[],
   { key, value, timestamp, reset = 'earliest' }: Consumed<K, V>,
 ): SourceNode {
   const checked = timestamp === undefined ? null : requireSynchronous('timestamp', timestamp)
   const extractor = checked as TimestampExtractor<unknown, unknown> | null
   const node = { kind: 'source', name, key, value, timestamp: extractor, reset } as const
-  if (!isPattern(topics)) return { ...node, topics }
+  const names = topics.filter((one) => typeof one === 'string')
+  const written = topics.find(isPattern)
+  if (written === undefined) return { ...node, topics: names }
   // Remove the g and y flags, which would make each match start where the previous one ended.
-  const pattern = new RegExp(`^(?:${topics.source})$`, topics.flags.replaceAll(/[gy]/g, ''))
-  return { ...node, topics: [], pattern }
+  const whole = new RegExp(`^(?:${written.source})$`, written.flags.replaceAll(/[gy]/g, ''))
+  return { ...node, topics: names, pattern: { written, whole } }
 }

@@ -8,7 +8,8 @@ import { binaryString, bytesOf } from '../../../protocol/records/binary.ts'
 import { invalidTopicName } from '../../broker/controller/topic-name.ts'
 import { invalid } from './arguments.ts'
 import { isMissing, pairOf, wrongType } from './callback-results.ts'
-import { type ErrorPolicy, requirePolicies } from './failure-policy.ts'
+import { patternProblem } from './checks/patterns.ts'
+import { deadLetterTopicsOf, type ErrorPolicy, requirePolicies } from './failure-policy.ts'
 import { globalRowFilter } from './global-rows.ts'
 import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
 import { keyValueReader, sessionReader, windowReader } from './state/readers.ts'
@@ -110,6 +111,9 @@ export class TopologyTestDriver {
 
   constructor(topology: Topology, options: TopologyTestDriverOptions = {}) {
     requirePolicies(options)
+    const deadLetterTopics = deadLetterTopicsOf(options.unreadableRecords, options.failedRecords)
+    const problem = patternProblem(topology, deadLetterTopics)
+    if (problem !== null) throw problem
     const counts = (this.#counts = new RecordCounts(topology))
     const { unreadableRecords: unreadable = 'fail' } = options
     this.#now = options.initialWallClockTimeMs ?? 0

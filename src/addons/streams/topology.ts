@@ -19,8 +19,8 @@ export interface SourceNode {
   readonly kind: 'source'
   readonly name: string
   readonly topics: readonly string[]
-  /** A pattern for additional topics to read. It must match the entire topic name. */
-  readonly pattern?: RegExp
+  /** A pattern for additional topics to read. `whole` matches only an entire topic name. */
+  readonly pattern?: { readonly written: RegExp; readonly whole: RegExp }
   readonly key: Serde<unknown>
   readonly value: Serde<unknown>
   readonly timestamp: TimestampExtractor<unknown, unknown> | null
@@ -163,6 +163,10 @@ export class Topology {
     return this.#children.get(name) ?? []
   }
 
+  parentsOf(name: string): readonly string[] {
+    return this.#parents.get(name) ?? []
+  }
+
   /** Returns a node and all nodes whose records reach it without passing through a topic. */
   upstreamOf(name: string): ReadonlySet<string> {
     const reached = new Set([name])
@@ -221,30 +225,39 @@ export class Topology {
 
   /**
    * Returns true if a source node reads the topic. A pattern leaves out the repartition topics, and
-   * the topics that its own records can reach, because they would be processed forever.
+   * its `ownOutputsOf`, which could be processed forever.
    */
   reads(source: SourceNode, topic: string, deadLetterTopics: readonly string[] = []): boolean {
     if (source.topics.includes(topic)) return true
     if (!this.#matches(source, topic)) return false
-    return !deadLetterTopics.includes(topic) && !this.#canReach(source, topic)
+    return !deadLetterTopics.includes(topic) && !this.#outputsOf(source).has(topic)
+  }
+
+  /**
+   * Returns the topics that a source matches and that its own records can reach. A topic that a
+   * function computes is not known in advance, so a pattern reads it like any other.
+   */
+  ownOutputsOf(source: SourceNode): string[] {
+    return [...this.#outputsOf(source)].filter((topic) => this.#matches(source, topic))
   }
 
   #matches({ topics, pattern }: SourceNode, topic: string): boolean {
     if (topics.includes(topic)) return true
-    return pattern?.test(topic) === true && !this.repartitionTopics.has(topic)
+    return pattern?.whole.test(topic) === true && !this.repartitionTopics.has(topic)
   }
 
   /** Follows the records of a source through all topics that the topology writes and reads. */
-  #canReach(source: SourceNode, topic: string): boolean {
+  #outputsOf(source: SourceNode): Set<string> {
+    const outputs = new Set<string>()
     const reached = new Set([source.name])
     for (const name of reached) {
       for (const child of this.childrenOf(name)) reached.add(child)
       const node = this.#nodes.get(name)
       if (node?.kind !== 'sink' || typeof node.topic !== 'string') continue
-      if (node.topic === topic) return true
+      outputs.add(node.topic)
       for (const next of this.sources()) if (this.#matches(next, node.topic)) reached.add(next.name)
     }
-    return false
+    return outputs
   }
 
   stores(): readonly StoreBuilder[] {
@@ -280,7 +293,8 @@ export class Topology {
     const { name } = node
     const children = this.childrenOf(name)
     if (node.kind === 'source') {
-      const topics = node.pattern?.source ?? `[${node.topics.join(', ')}]`
+      const list = describeInputs(node)
+      const topics = node.topics.length === 0 ? list : `[${list}]`
       return { kind: 'Source', name, detail: `topics: ${topics}`, children }
     }
     if (node.kind === 'sink') {
@@ -350,4 +364,9 @@ export class Topology {
       )
     }
   }
+}
+
+/** Lists the pattern and the topics of a source. */
+export function describeInputs({ pattern, topics }: SourceNode): string {
+  return (pattern ? [pattern.whole.source, ...topics] : topics).join(', ')
 }

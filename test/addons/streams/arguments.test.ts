@@ -211,8 +211,9 @@ const REJECTED: [string, (stream: Stream, table: Table, builder: StreamsBuilder)
   ],
   [
     'but got RegExp. A pattern is supported only by stream()',
-    (_a, _b, all) => all.stream([/a.*/] as never, text),
+    (_a, _b, all) => all.table(/a.*/ as never, text),
   ],
+  ['at most one pattern', (_a, _b, all) => all.stream([/a.*/, /b.*/], text)],
   ['value: Serdes.string }, but key is undefined', (_a, _b, all) => all.stream('x', {} as never)],
   ['stream expects serdes', (_a, _b, all) => all.stream('x', undefined as never)],
   ['table expects a single topic name', (_a, _b, all) => all.table(['x', 'y'] as never, text)],

@@ -510,6 +510,7 @@ describe('a join after a foreign-key join', () => {
   }
 
   test.each([
+    ['no topic', (builder) => [results(builder)]],
     ['a repartition topic', (builder) => [results(builder).repartition()]],
     ['two repartition topics', (builder) => [results(builder).repartition().repartition()]],
     [

@@ -37,7 +37,7 @@ export class TopologyConflicts {
     const inputs = sorted(
       this.#topology
         .sources()
-        .flatMap(({ topics, pattern }) => (pattern ? [...topics, String(pattern)] : topics)),
+        .flatMap(({ topics, pattern }) => (pattern ? [...topics, String(pattern.whole)] : topics)),
     )
     const outputs = sorted(
       nodes.flatMap((node) =>

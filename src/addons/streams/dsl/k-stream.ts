@@ -46,6 +46,11 @@ export interface Repartitioned<K, V> extends SerdeOptions<K, V> {
    * that it is joined with, or else that of the largest input topic.
    */
   readonly partitions?: number
+  /**
+   * Take none of the numbers in generated names, so that adding this repartition to an existing
+   * application renames none of its stores and topics. Default: false.
+   */
+  readonly keepNames?: boolean
 }
 
 /** Options of KStream.process. */
@@ -231,7 +236,9 @@ export class KStream<K, V> {
 
   /** Repartitions the records by key, through an internal repartition topic. */
   repartition(options: Repartitioned<K, V> = {}): KStream<K, V> {
-    const name = options.name ?? this.#stage.graph.newName('KSTREAM-REPARTITION-')
+    const { graph, name: parent } = this.#stage
+    const name =
+      options.name ?? (options.keepNames ? parent : graph.newName('KSTREAM-REPARTITION-'))
     return new KStream(this.#addRepartition('repartition', name, options))
   }
 
@@ -434,10 +441,10 @@ export class KStream<K, V> {
   }
 
   #addRepartition(operator: string, name: string, options: Repartitioned<K, V>): Stage<K, V> {
-    const { partitions } = options
+    const { partitions, keepNames } = options
     const key = keySerde(this.#stage, options.key, operator)
     const value = valueSerde(this.#stage, options.value, operator)
-    return addRepartition(this.#stage, { name, key, value, partitions })
+    return addRepartition(this.#stage, { name, key, value, partitions, keepNames })
   }
 
   /** Adds an asynchronous processor and returns the name of its node. */

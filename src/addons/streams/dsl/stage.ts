@@ -125,6 +125,8 @@ export interface RepartitionSpec<K, V> {
   readonly key: Serde<K>
   readonly value: Serde<V>
   readonly partitions?: number | undefined
+  /** If true, the nodes take no numbers. */
+  readonly keepNames?: boolean | undefined
 }
 
 /**
@@ -140,10 +142,9 @@ export function addRepartition<K, V>(
   const topic = passage.name.endsWith(REPARTITION_SUFFIX)
     ? passage.name
     : passage.name + REPARTITION_SUFFIX
-  const numbered = ['KSTREAM-SINK-', 'KSTREAM-FILTER-', 'KSTREAM-SOURCE-'].map((prefix) =>
-    graph.newName(prefix),
-  )
-  const isGenerated = /^KSTREAM.*-\d{10}$/.test(passage.name)
+  const prefixes = passage.keepNames ? [] : ['KSTREAM-SINK-', 'KSTREAM-FILTER-', 'KSTREAM-SOURCE-']
+  const numbered = prefixes.map((prefix) => graph.newName(prefix))
+  const isGenerated = !passage.keepNames && /^KSTREAM.*-\d{10}$/.test(passage.name)
   const sink = isGenerated ? numbered[0]! : `${topic}-sink`
   const source = isGenerated ? numbered[2]! : `${topic}-source`
   const known = graph.passages.get(topic)

@@ -39,10 +39,10 @@ const REPARTITION_CONFIGS = {
 export class Names {
   readonly #topology: Topology
   readonly applicationId: string
-  readonly #deadLetterTopics: readonly string[]
+  readonly deadLetterTopics: readonly string[]
 
   constructor(topology: Topology, applicationId: string, deadLetterTopics: readonly string[] = []) {
-    this.#deadLetterTopics = deadLetterTopics
+    this.deadLetterTopics = deadLetterTopics
     this.#topology = topology
     this.applicationId = applicationId
   }
@@ -73,7 +73,7 @@ export class Names {
    */
   isRead(source: SourceNode, topic: string): boolean {
     if (source.topics.some((name) => this.topic(name) === topic)) return true
-    return this.#topology.reads(source, topic, this.#deadLetterTopics) && !this.isOwn(topic)
+    return this.#topology.reads(source, topic, this.deadLetterTopics) && !this.isOwn(topic)
   }
 
   changelog(store: string): string {

@@ -4,6 +4,7 @@ import { SOME_FILE } from '../../../client/printed-command.ts'
 import type { Network } from '../../../net/network.ts'
 import { tcpNetwork } from '../../../net/tcp-network.ts'
 import { joinOrderProblem } from '../checks/join-order.ts'
+import { patternProblem } from '../checks/patterns.ts'
 import { addressOf, NETWORK } from '../options.ts'
 import type { Topology } from '../topology.ts'
 import { removeCrashedMember } from './group.ts'
@@ -38,7 +39,9 @@ export async function createClient(instance: Instance): Promise<Client> {
 /** Checks that the application can run with right results, and only then creates its topics. */
 export async function planApplication(instance: Instance, client: Client): Promise<Planner> {
   const { applicationId } = instance.options
-  const problem = joinOrderProblem(instance.topology)
+  const problem =
+    patternProblem(instance.topology, instance.names.deadLetterTopics) ??
+    joinOrderProblem(instance.topology)
   if (problem !== null) throw problem
   const planned = { client, topology: instance.topology, names: instance.names }
   const planning = () =>

@@ -179,8 +179,9 @@ export function patternWaits(topology: Topology, names: Names, { tasks }: Plan):
     const { pattern } = source
     if (pattern === undefined) return []
     for (const { topics } of tasks.values())
-      if (topics.some((topic) => names.isRead(source, topic))) return []
-    const what = () => `for a topic that matches ${String(pattern)}`
+      if (topics.some((topic) => pattern.whole.test(topic) && names.isRead(source, topic)))
+        return []
+    const what = () => `for a topic that matches ${String(pattern.whole)}`
     const remedy = () =>
       'Correct the pattern, which must match the whole name, or create a topic that the ' +
       'application may describe. New topics are found within metadataMaxAgeMs'

@@ -31,7 +31,8 @@ export async function compareStores(comparison: Comparison): Promise<Change[]> {
     const oldStores = commits.flatMap(({ layout }) => layout?.stores ?? [])
     const input = { topic, commits, stores, oldStores }
     for (const { name } of goneStores(comparison, input).filter(isBuffer))
-      if (await holdsEntries(comparison, name)) changes.set(name, lostBuffer(name))
+      if (await holdsEntries(comparison, name))
+        changes.set(name, lostBuffer(name, undoRenaming(comparison, input)))
     for (const store of stores.filter(({ name }) => !changes.has(name))) {
       const change = await compareStore(comparison, input, store)
       if (change !== null) changes.set(store.name, change)
@@ -53,13 +54,20 @@ function accepting(store: string, effect: string): Pick<Change, 'acceptance'> {
   return { acceptance: { name: `store:${store}`, effect } }
 }
 
-function lostBuffer(name: string): Change {
+/** Returns how to get back the generated name of a store that has no option for it. */
+function undoRenaming({ layouts }: Comparison, { topic, commits }: Input): string {
+  const { length } = layouts.get(topic)!.repartitions
+  const hasMore = commits.some(({ layout }) => layout && layout.repartitions.length < length)
+  return hasMore ? `pass { keepNames: true } to each new repartition(), or ${UNDO}` : UNDO
+}
+
+function lostBuffer(name: string, remedy: string): Change {
   const renamed = isGeneratedName(name)
     ? ". Adding or removing an operator renames such a store, unless its operator has the option 'name'"
     : ''
   return {
     problem: `Store ${name} is gone from the topology, but still holds results back${renamed}`,
-    remedy: UNDO,
+    remedy,
     ...accepting(name, 'these results are lost'),
   }
 }
@@ -110,7 +118,9 @@ function emptyStore(comparison: Comparison, input: Input, store: StoreLayout): C
     problem:
       `${problem}. It was probably named ${names.length === 1 ? '' : 'one of '}${listOf(names)}. ` +
       'Adding or removing an operator renames unnamed stores',
-    remedy: names.every(canPassStoreName) ? `pass ${how} to its operator` : UNDO,
+    remedy: names.every(canPassStoreName)
+      ? `pass ${how} to its operator`
+      : undoRenaming(comparison, input),
     ...acceptance,
   }
 }
