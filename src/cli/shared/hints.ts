@@ -26,7 +26,7 @@ export function withProgramName(text: string, program: string): string {
  * this one. A test checks that none is missing.
  */
 const COMMANDS =
-  'init|env|restart|reset|schemas|' +
+  'init|env|restart|reset|schemas|dead-letters|' +
   'start|status|logs|stop|cluster|run|embed|ready|topics|produce|consume|groups|transactions|' +
   'export|schema-registry|rest-proxy|console|learn|completion|mqtt|mirror|config|protocol|log|' +
   'kafka|storage|seed|example|exercise|findings|flow|compose|kafka-home'
