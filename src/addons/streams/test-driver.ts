@@ -9,6 +9,7 @@ import { invalidTopicName } from '../../broker/controller/topic-name.ts'
 import { invalid } from './arguments.ts'
 import { isMissing, pairOf, wrongType } from './callback-results.ts'
 import { patternProblem } from './checks/patterns.ts'
+import { throwIfAny } from './errors.ts'
 import { deadLetterTopicsOf, type ErrorPolicy, requirePolicies } from './failure-policy.ts'
 import { globalRowFilter } from './global-rows.ts'
 import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
@@ -112,8 +113,7 @@ export class TopologyTestDriver {
   constructor(topology: Topology, options: TopologyTestDriverOptions = {}) {
     requirePolicies(options)
     const deadLetterTopics = deadLetterTopicsOf(options.unreadableRecords, options.failedRecords)
-    const problem = patternProblem(topology, deadLetterTopics)
-    if (problem !== null) throw problem
+    throwIfAny(patternProblem(topology, deadLetterTopics))
     const counts = (this.#counts = new RecordCounts(topology))
     const { unreadableRecords: unreadable = 'fail' } = options
     this.#now = options.initialWallClockTimeMs ?? 0

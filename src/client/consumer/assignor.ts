@@ -39,11 +39,8 @@ export interface Assignor {
    * `assign`. Default: empty.
    */
   userDataFor?(memberId: string): Uint8Array
-  /**
-   * Called with this member's assignment and its user data, before the join completes. The
-   * assignment can include topics that the member does not subscribe to.
-   */
-  assigned?(userData: Uint8Array | null, assignment: Assignment): void
+  /** Called with the user data of this member's assignment, before the join completes. */
+  assigned?(userData: Uint8Array | null): void
 }
 
 /** The range assignor, which gives each member a contiguous range of each topic's partitions. */

@@ -174,7 +174,7 @@ export class GroupMember {
     const response = await this.#send((to) => this.#client.send(SyncGroup, draft, { to }))
     if (this.#hasToRejoin(response.errorCode)) return undefined
     const assignment = assignmentOf(response.assignment)
-    this.#assignor.assigned?.(userDataOf(response.assignment), assignment)
+    this.#assignor.assigned?.(userDataOf(response.assignment))
     return assignment
   }
 

@@ -4,7 +4,13 @@
 import { maxOf, pushAll } from '../../../../base/arrays.ts'
 import type { Assignor } from '../../../client/index.ts'
 import type { Plan } from './plan.ts'
-import type { Job, TopologyConflicts } from '../checks/topology-conflicts.ts'
+import {
+  type Application,
+  chooseJob,
+  conflictError,
+  type Job,
+  jobOf,
+} from '../checks/topology-conflicts.ts'
 
 export interface Member {
   readonly id: string
@@ -32,8 +38,6 @@ const STANDBYS = 'standbys '
 const JOB = 'job '
 /** From the leader: the description of the job that keeps this member out. */
 const REJECTED = 'rejected '
-/** From a leader of a release up to 0.10.0: a subscribed topic that it does not read. */
-const UNASSIGNED = 'unassigned '
 
 /**
  * Returns the active tasks of each member. Each sub-topology is balanced separately, because some
@@ -108,16 +112,17 @@ export function assignStandbys(
  * Creates the assignor for the classic group protocol. The group leader calls `plan`, and `owned`
  * returns the tasks that run on this instance.
  *
- * The name, version and encoding must stay compatible with all releases, because their instances
- * share a group during an upgrade. Members and the leader exchange lists of strings, and earlier
- * releases ignore those that are not task IDs.
+ * The name, version and encoding must stay compatible with the last release, because instances of
+ * both share a group during an upgrade. Members and the leader exchange lists of strings, and
+ * ignore those that they do not know.
  */
 export function taskAssignor(
   plan: () => Promise<Plan>,
   owned: () => readonly string[],
   copies?: LocalState,
-  conflicts?: TopologyConflicts,
+  application?: Application,
 ): Assignor {
+  let own = application && jobOf(application)
   let rejections = new Map<string, string>()
   let standbys = new Map<string, string[]>()
   return {
@@ -126,7 +131,7 @@ export function taskAssignor(
     userData() {
       const warm = copies?.warm().map((task) => WARM + task) ?? []
       const instruction = copies?.standbys ? [STANDBYS + String(copies.standbys)] : []
-      const job = conflicts ? [JOB + JSON.stringify(conflicts.job())] : []
+      const job = own ? [JOB + JSON.stringify(own)] : []
       return Buffer.from(JSON.stringify([...owned(), ...warm, ...instruction, ...job]))
     },
     userDataFor(memberId) {
@@ -134,22 +139,28 @@ export function taskAssignor(
       const words = other === undefined ? standbys.get(memberId) : [REJECTED + other]
       return Buffer.from(words === undefined ? '' : JSON.stringify(words))
     },
-    assigned(userData, assignment) {
+    assigned(userData) {
       const words = wordsOf(userData)
-      for (const other of suffixesAfter(REJECTED, words)) conflicts?.reject(other)
-      conflicts?.admit([...assignment.keys()], suffixesAfter(UNASSIGNED, words))
-      copies?.assigned(words.filter((word) => !word.startsWith(UNASSIGNED)))
+      const [other] = suffixesAfter(REJECTED, words)
+      if (application && other !== undefined) throw conflictError(application, other)
+      own &&= { ...own, isAdmitted: true }
+      copies?.assigned(words)
     },
     async assign(subscribers) {
       const members = subscribers.map(({ memberId, userData }) =>
         memberOf(memberId, wordsOf(userData)),
       )
-      const chosen = conflicts?.choose(members.flatMap(({ job }) => job ?? []))
-      const isRejected = ({ job }: Member) => job !== undefined && job.checksum !== chosen?.checksum
+      const chosen =
+        own &&
+        chooseJob(
+          own,
+          members.flatMap(({ job }) => job ?? []),
+        )
+      const isRejected = ({ job }: Member) => job?.checksum !== chosen?.checksum
       rejections = new Map(members.filter(isRejected).map(({ id }) => [id, chosen!.description]))
       const all = members.filter((member) => !isRejected(member))
       // A rejected leader does not know the tasks of the others. It leaves, and they rebalance.
-      const isLeaderRejected = chosen?.checksum !== conflicts?.job().checksum
+      const isLeaderRejected = chosen?.checksum !== own?.checksum
       const tasks: Plan['tasks'] = isLeaderRejected ? new Map() : (await plan()).tasks
       const active = assignTasks([...tasks.keys()], all)
       const stateful = [...tasks].filter(([, task]) => task.part.stores.length > 0)

@@ -20,7 +20,6 @@ import type { Planner } from './planner.ts'
 import type { Replicas } from './replicas.ts'
 import type { StallMonitor } from './stall-monitor.ts'
 import type { Membership } from './state-directory.ts'
-import type { TopologyConflicts } from '../checks/topology-conflicts.ts'
 
 export interface Group {
   readonly protocol: GroupProtocol
@@ -42,7 +41,6 @@ interface Instance {
   readonly owned: () => readonly string[]
   readonly warn: (message: string, error: unknown) => void
   readonly monitor: StallMonitor
-  readonly conflicts: TopologyConflicts
 }
 
 const SESSION_TIMEOUT_MS = 30_000
@@ -82,7 +80,7 @@ export function groupOf(options: GroupOptions, instance: Instance): Group {
         .map(({ id }) => id),
     assigned: (tasks) => (standbys = tasks),
   }
-  const assignor = taskAssignor(() => planner.refresh(), owned, copies, instance.conflicts)
+  const assignor = taskAssignor(() => planner.refresh(), owned, copies, instance)
   return { protocol: { name: 'classic', assignor, sessionTimeoutMs }, standbyTasks }
 }
 

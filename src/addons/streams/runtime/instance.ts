@@ -2,7 +2,6 @@
 import type { Clock } from '../../../../base/clock.ts'
 import type { Warnings } from '../../../../base/warnings.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
-import type { TopologyConflicts } from '../checks/topology-conflicts.ts'
 import type { KafkaStreamsOptions } from '../options.ts'
 import type { RecordCounts } from '../record-counts.ts'
 import type { Topology } from '../topology.ts'
@@ -26,7 +25,6 @@ export interface Instance {
   readonly monitor: StallMonitor
   readonly dropWarnings: DropWarnings
   readonly counts: RecordCounts
-  readonly conflicts: TopologyConflicts
   readonly prepare: Prepare
   readonly warn: (message: string, error: unknown) => void
   /** Stops the instance with this error. */

@@ -18,7 +18,8 @@ import {
   TransactionalProducer,
 } from '../../../client/index.ts'
 import { withoutLayout } from './commit-metadata.ts'
-import { explainNoTransactions, fence, transactionalIdOf } from './transactions.ts'
+import { explainNoTransactions } from '../checks/transactions.ts'
+import { fence, transactionalIdOf } from './transactions.ts'
 
 type Offsets = readonly TopicPartitionOffset[]
 

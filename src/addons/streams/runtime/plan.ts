@@ -3,7 +3,8 @@
 // topics.
 import { maxOf } from '../../../../base/arrays.ts'
 import { changelogTopic } from '../../../../protocol/streams-topics.ts'
-import { StreamsError } from '../errors.ts'
+import { copartitionProblem } from '../checks/partition-counts.ts'
+import { StreamsError, throwIfAny } from '../errors.ts'
 import type { SourceNode, SubTopology, Topology, TopologyNode } from '../topology.ts'
 
 export interface InternalTopic {
@@ -196,7 +197,7 @@ function partitionCounts(
       isChanged = true
     }
   }
-  for (const { by, topics } of groups) checkEqual(by, topics, counts)
+  for (const { by, topics } of groups) throwIfAny(copartitionProblem(by, topics, counts))
   return counts
 }
 
@@ -208,16 +209,4 @@ function joinedWith(topic: string, groups: readonly { topics: readonly string[] 
       if (topics.includes(joined)) for (const one of topics) found.add(one)
   }
   return [...found]
-}
-
-function checkEqual(
-  by: string,
-  topics: readonly string[],
-  counts: ReadonlyMap<string, number>,
-): void {
-  if (new Set(topics.map((topic) => counts.get(topic))).size <= 1) return
-  const found = topics.map((topic) => `${topic} has ${counts.get(topic)}`).join(', ')
-  const hint = 'send one side through repartition({ partitions }) first'
-  const what = `${by} requires topics with the same number of partitions: ${found}; ${hint}`
-  throw new StreamsError('NOT_COPARTITIONED', what)
 }

@@ -2,19 +2,14 @@
 // partitions. Internal topics keep their partition counts, because keys would otherwise be
 // separated from their state.
 import { type Client, committedOffsets } from '../../../client/index.ts'
-import { isStreamsError, START_AGAIN, StreamsError } from '../errors.ts'
+import { growthAdvice, outgrownProblem } from '../checks/partition-counts.ts'
+import { isStreamsError, StreamsError, throwIfAny } from '../errors.ts'
 import type { Topology } from '../topology.ts'
 import { keepOnlyCompaction } from './changelog-cleanup.ts'
-import { canPassStoreName, isGeneratedName } from '../describe.ts'
 import { describeMovedKey } from './evidence.ts'
 import { setMessage } from './failures.ts'
 import { type Names, type Plan, planOf } from './plan.ts'
-import {
-  countPartitions,
-  createInternalTopics,
-  findMissingTopics,
-  RESTORE_COUNT,
-} from './topics.ts'
+import { countPartitions, createInternalTopics, findMissingTopics } from './topics.ts'
 
 export interface PlannerOptions {
   readonly client: Client
@@ -47,7 +42,7 @@ export class Planner {
     return planner
   }
 
-  /** Looks up which internal topics `isNew` reports. */
+  /** Looks up which internal topics `newTopics` reports. */
   async findMissing(): Promise<void> {
     this.#missing = await findMissingTopics(this.#options.client, this.#plan.internalTopics)
   }
@@ -57,17 +52,17 @@ export class Planner {
     const { client, topology, names } = this.#options
     for (const { name, retentionMs } of topology.stores()) {
       const topic = names.changelog(name)
-      if (retentionMs === null || this.isNew(topic)) continue
+      if (retentionMs === null || this.#missing.has(topic)) continue
       this.#retentionsMs.set(topic, await keepOnlyCompaction(client, topic, retentionMs))
     }
-    const missing = this.#plan.internalTopics.filter(({ name }) => this.isNew(name))
+    const missing = this.#plan.internalTopics.filter(({ name }) => this.#missing.has(name))
     await createInternalTopics(client, missing)
     this.#missing = new Set()
   }
 
-  /** Returns true for an internal topic that `prepareTopics` has yet to create. */
-  isNew(topic: string): boolean {
-    return this.#missing.has(topic)
+  /** Returns the internal topics that `prepareTopics` has yet to create. */
+  newTopics(): ReadonlySet<string> {
+    return this.#missing
   }
 
   /** Returns the retention.ms that still applies to a changelog, or else Infinity. */
@@ -122,17 +117,8 @@ export class Planner {
   #planFor(counts: ReadonlyMap<string, number>): Plan {
     const { topology, names } = this.#options
     const plan = planOf(topology, names, counts)
-    const present = new Map(this.#plan.internalTopics.map((each) => [each.name, each.partitions]))
-    const misfit = plan.internalTopics.find((one) => one.partitions !== present.get(one.name))
-    if (misfit === undefined) return plan
-    const sources = [...counts]
-      .filter(([topic, count]) => count !== this.#counts.get(topic) && !names.isOwn(topic))
-      .map(([topic, count]) => {
-        const before = this.#counts.get(topic)
-        return `${topic} has ${count} partitions (${before ? `previously ${before}` : 'new topic'})`
-      })
-    const what = `${sources.join(', ')}, but ${misfit.name} still has ${present.get(misfit.name)}`
-    throw new StreamsError('NOT_COPARTITIONED', `${what}; ${RESTORE_COUNT}`)
+    throwIfAny(outgrownProblem(names, { plan: this.#plan, counts: this.#counts }, { plan, counts }))
+    return plan
   }
 }
 
@@ -168,23 +154,8 @@ export async function explainGrowth(options: PlannerOptions, error: unknown): Pr
     }
   }
   if (grown.size === 0) throw error
-  const storeNames = topology.stores().map(({ name }) => name)
-  const list = storeNames.join(', ')
-  const unnamed = storeNames.find((name) => isGeneratedName(name) && !canPassStoreName(name))
-  if (unnamed) moved ??= `adding a repartition can rename the store ${unnamed}`
-  const pins = [...grown].map(
-    ([topic, before]) => `repartition({ partitions: ${before} }) after the source ${topic}`,
-  )
-  const advice =
-    moved === null
-      ? 'No key was found separated from its state, so keeping the state is safe: stop all ' +
-        `instances, and add ${pins.join(' and ')}` +
-        `${list && `, with the present names of the stores (${list})`}. Or, to`
-      : `Keeping the state is not safe, because ${moved}. To`
   throw setMessage(
     error,
-    `${error.message.split('; ')[0]}. Partitions were probably added to ${[...grown.keys()].join(', ')}. ` +
-      `${advice} read the input again, ${START_AGAIN}. Also add repartition() after each of these ` +
-      'sources, because the old and new records of a key can be in different partitions',
+    `${error.message.split('; ')[0]}. ${growthAdvice(topology, grown, moved)}`,
   )
 }

@@ -5,15 +5,17 @@ import type { Network } from '../../../net/network.ts'
 import { tcpNetwork } from '../../../net/tcp-network.ts'
 import { joinOrderProblem } from '../checks/join-order.ts'
 import { patternProblem } from '../checks/patterns.ts'
+import { explainNoTransactions } from '../checks/transactions.ts'
+import { throwIfAny } from '../errors.ts'
 import { addressOf, NETWORK } from '../options.ts'
 import type { Topology } from '../topology.ts'
 import { removeCrashedMember } from './group.ts'
 import type { Instance } from './instance.ts'
-import { compareWithLastRun } from '../checks/last-run/compare.ts'
+import { compareWithLastRun } from './last-run.ts'
 import { addAuthenticationHint, secureNetwork } from './login.ts'
 import { explainGrowth, Planner } from './planner.ts'
 import type { StateDirectory } from './state-directory.ts'
-import { explainNoTransactions, needsTransactions, requireTransactions } from './transactions.ts'
+import { needsTransactions, requireTransactions } from './transactions.ts'
 
 /** The default of socket.connection.setup.timeout.ms in Java's clients. */
 const SETUP_MS = 10_000
@@ -39,10 +41,8 @@ export async function createClient(instance: Instance): Promise<Client> {
 /** Checks that the application can run with right results, and only then creates its topics. */
 export async function planApplication(instance: Instance, client: Client): Promise<Planner> {
   const { applicationId } = instance.options
-  const problem =
-    patternProblem(instance.topology, instance.names.deadLetterTopics) ??
-    joinOrderProblem(instance.topology)
-  if (problem !== null) throw problem
+  throwIfAny(patternProblem(instance.topology, instance.names.deadLetterTopics))
+  throwIfAny(joinOrderProblem(instance.topology))
   const planned = { client, topology: instance.topology, names: instance.names }
   const planning = () =>
     Planner.open(planned)

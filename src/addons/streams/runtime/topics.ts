@@ -3,13 +3,12 @@
 import { errors } from '../../../../protocol/errors.ts'
 import { type Client, hasCode, KafkaError } from '../../../client/index.ts'
 import { printedCommand } from '../../../client/printed-command.ts'
-import { START_AGAIN, StreamsError } from '../errors.ts'
+import { internalCountProblem } from '../checks/partition-counts.ts'
+import { StreamsError, throwIfAny } from '../errors.ts'
 import type { Topology } from '../topology.ts'
 import { deleteRecordsAt } from '../../../client/admin/delete-all-records.ts'
 import { configsOf, ensureTopics } from '../../../client/admin/topics.ts'
 import type { InternalTopic, Names } from './plan.ts'
-
-export const RESTORE_COUNT = `restore that count with repartition(). Or, to start again, ${START_AGAIN}`
 
 /**
  * Returns the partition count of each user topic that the topology reads. If the topology uses
@@ -88,16 +87,10 @@ export async function findMissingTopics(
   for (const topic of topics) {
     const { errorCode, partitions } = listed.find(({ name }) => name === topic.name)!
     if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) missing.add(topic.name)
-    else if (errorCode === errors.NONE) requireCount(topic, partitions.length)
+    else if (errorCode === errors.NONE) throwIfAny(internalCountProblem(topic, partitions.length))
     else throw new KafkaError(errorCode, `topic ${topic.name}`)
   }
   return missing
-}
-
-function requireCount({ name, partitions }: InternalTopic, found: number): void {
-  if (found === partitions) return
-  const what = `${name} has ${found} partitions, but the topology needs ${partitions}`
-  throw new StreamsError('NOT_COPARTITIONED', `${what}; ${RESTORE_COUNT}`)
 }
 
 export async function createInternalTopics(
@@ -110,7 +103,7 @@ export async function createInternalTopics(
   await ensureTopics(client, wanted)
   // Another instance may have created a topic in the meantime.
   for (const topic of topics)
-    requireCount(topic, (await client.topic(topic.name)).partitions.length)
+    throwIfAny(internalCountProblem(topic, (await client.topic(topic.name)).partitions.length))
 }
 
 /**

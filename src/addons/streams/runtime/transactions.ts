@@ -13,7 +13,8 @@ import {
   listOffsets,
 } from '../../../client/index.ts'
 import { TRANSACTION_TIMEOUT_MS } from '../../../client/producer/transactional-producer.ts'
-import { StreamsError } from '../errors.ts'
+import { brokerVersionProblem, REPLICATION_FACTOR, replicaProblem } from '../checks/transactions.ts'
+import { throwIfAny } from '../errors.ts'
 import type { KafkaStreamsOptions } from '../options.ts'
 import type { Topology } from '../topology.ts'
 import { createTopics } from '../../../client/admin/topics.ts'
@@ -21,24 +22,7 @@ import { fenceProducer } from '../../../client/admin/transactions.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import { endOf } from './restore.ts'
 
-/** From this version on, the group can reject the offsets of a former member (KIP-447). */
-const MIN_OFFSET_COMMIT_VERSION = 3
 const STATE_TOPIC = '__transaction_state'
-const REPLICATION_FACTOR = 'transaction.state.log.replication.factor'
-const CHECK_STATE_TOPIC = `Check that all brokers are running, and that there are enough for ${REPLICATION_FACTOR} and transaction.state.log.min.isr`
-
-const REMEDIES: ReadonlyMap<number, string> = new Map([
-  [
-    errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-    'Add an ACL for Write on the transactional IDs that start with the applicationId',
-  ],
-  [
-    errors.INVALID_TRANSACTION_TIMEOUT,
-    `Raise transaction.max.timeout.ms on the brokers to ${TRANSACTION_TIMEOUT_MS}`,
-  ],
-  [errors.COORDINATOR_NOT_AVAILABLE, CHECK_STATE_TOPIC],
-  [errors.NOT_ENOUGH_REPLICAS, CHECK_STATE_TOPIC],
-])
 
 /** Returns false for at-least-once processing, and for an application that writes no records. */
 export function needsTransactions(topology: Topology, options: KafkaStreamsOptions): boolean {
@@ -59,8 +43,7 @@ export function transactionalIdOf(applicationId: string, task: string): string {
  * StreamsError on proof that the cluster cannot run transactions.
  */
 export async function requireTransactions(client: Client, applicationId: string): Promise<void> {
-  if (((await client.link()).version(TxnOffsetCommit) ?? 0) < MIN_OFFSET_COMMIT_VERSION)
-    throw noTransactionsError('the brokers are older than Apache Kafka 2.5', 'Upgrade them')
+  throwIfAny(brokerVersionProblem((await client.link()).version(TxnOffsetCommit) ?? 0))
   const transactionalId = transactionalIdOf(applicationId, '0_0')
   try {
     await new Coordinator(client, 'transaction', transactionalId, { patienceMs: 0 }).find()
@@ -79,33 +62,13 @@ async function requireEnoughBrokers(client: Client, applicationId: string): Prom
   const keys = [REPLICATION_FACTOR, 'samsa.profile']
   const [described] = await describeConfigs(client, RESOURCE_BROKER, [broker], { keys })
   const [factor, profile] = keys.map((key) => described?.configs.find(({ name }) => name === key))
-  // A single Samsa broker for development creates the topic with one replica.
-  if (brokers.length === 1 && profile?.value === 'development') return
   const needed = Number(factor?.value ?? 0)
-  if (needed <= brokers.length) return
+  const problem = replicaProblem({ brokers: brokers.length, needed, profile: profile?.value })
+  if (problem === null) return
   // A broker that is down can get a replica too, so only the controller knows for certain.
   const probe = { name: `${applicationId}-replicas`, numPartitions: 1, replicationFactor: needed }
   const [result] = await createTopics(client, [probe], { validateOnly: true })
-  if (result?.errorCode !== errors.INVALID_REPLICATION_FACTOR) return
-  throw noTransactionsError(
-    `${REPLICATION_FACTOR} is ${needed}, but the number of brokers is ${brokers.length}`,
-    'Start more brokers, or lower that setting and transaction.state.log.min.isr',
-  )
-}
-
-/** Turns an error that means that transactions are unavailable into a StreamsError. */
-export function explainNoTransactions(error: unknown): unknown {
-  if (!hasCode(error, ...REMEDIES.keys())) return error
-  return noTransactionsError(error.message, REMEDIES.get(error.errorCode)!, error)
-}
-
-function noTransactionsError(problem: string, remedy: string, cause?: unknown): StreamsError {
-  return new StreamsError(
-    'NO_TRANSACTIONS',
-    `Cannot use transactions, which exactly-once processing needs: ${problem}. ${remedy}. Or set ` +
-      "processingGuarantee: 'at_least_once', with which a crash can count records twice",
-    cause,
-  )
+  if (result?.errorCode === errors.INVALID_REPLICATION_FACTOR) throw problem
 }
 
 /** Fences the producer with this ID, and aborts its open transaction. */

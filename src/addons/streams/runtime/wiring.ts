@@ -49,7 +49,7 @@ export function createRuntime(instance: Instance, prepared: Prepared): Runtime {
   const isExactlyOnce = needsTransactions(topology, options)
   const owned = () => worker.owned()
   const member = { topology, names, planner, replicas, owned, warn }
-  const group = groupOf(options, { ...member, monitor, conflicts: instance.conflicts })
+  const group = groupOf(options, { ...member, monitor })
   const standbys = new Standbys({ client, codecs, names, replicas, fail })
   const consumer: Consumer = new Consumer({
     client,

@@ -1,44 +1,30 @@
 // Compares what the last run of an application left on the cluster with what its topology needs
 // now, and rejects a run whose results would be wrong. It changes nothing, so the next attempt
 // finds the same. A task that opens commits the new topology, which ends an accepted change.
-import { committedOffsetsAndMetadata } from '../../../../client/index.ts'
 import { START_AGAIN, StreamsError } from '../../errors.ts'
 import { inputsOf } from '../../runtime/plan.ts'
 import type { Change, Comparison } from './comparison.ts'
+import type { Inquiry } from './facts.ts'
 import { layoutOf } from './layout.ts'
 import { compareOffsets } from './offsets.ts'
 import { compareRepartitionTopics } from './repartitions.ts'
 import { compareStores } from './stores.ts'
 
-/**
- * Rejects with the StreamsError CHANGED unless all changes are `accepted`, and with KafkaError,
- * PeerError or ClientError.
- */
-export async function compareWithLastRun(
-  options: Omit<Comparison, 'committed' | 'layouts'>,
+/** Returns the error CHANGED, unless all changes are `accepted`. */
+export function* lastRunProblem(
+  known: Omit<Comparison, 'layouts'>,
   accepted: readonly string[],
-): Promise<void> {
-  const isAccepted = ({ acceptance }: Change) => acceptance && accepted.includes(acceptance.name)
-  if ((await findChanges(options)).every(isAccepted)) return
-  // Another instance may have created the topics, or made its first commit, between two lookups.
-  await options.planner.findMissing()
-  const changes = await findChanges(options)
-  if (changes.every(isAccepted)) return
-  throw new StreamsError('CHANGED', describe(options.names.applicationId, changes, accepted))
-}
-
-async function findChanges(options: Omit<Comparison, 'committed' | 'layouts'>): Promise<Change[]> {
-  const { client, names, planner } = options
-  const committed = await committedOffsetsAndMetadata(client, names.applicationId)
-  const layouts = new Map(
-    inputsOf(planner.plan()).map((topic) => [topic, layoutOf(options, topic)]),
-  )
-  const comparison = { ...options, committed, layouts }
-  return [
-    ...(await compareStores(comparison)),
-    ...(await compareRepartitionTopics(comparison)),
-    ...(await compareOffsets(comparison)),
+): Inquiry<StreamsError | null> {
+  const layouts = new Map(inputsOf(known.plan).map((topic) => [topic, layoutOf(known, topic)]))
+  const comparison = { ...known, layouts }
+  const changes = [
+    ...(yield* compareStores(comparison)),
+    ...(yield* compareRepartitionTopics(comparison)),
+    ...(yield* compareOffsets(comparison)),
   ]
+  if (changes.every(({ acceptance }) => acceptance && accepted.includes(acceptance.name)))
+    return null
+  return new StreamsError('CHANGED', describe(known.names.applicationId, changes, accepted))
 }
 
 function describe(id: string, changes: readonly Change[], accepted: readonly string[]): string {

@@ -1,15 +1,15 @@
 // The two sides of the comparison: what the last run committed, and what the topology needs now.
-import type { Client, OffsetAndMetadata } from '../../../../client/index.ts'
+import type { OffsetAndMetadata } from '../../../../client/index.ts'
 import type { Topology } from '../../topology.ts'
 import { type CommitMetadata, type Layout, parseMetadata } from '../../runtime/commit-metadata.ts'
-import type { Names } from '../../runtime/plan.ts'
-import type { Planner } from '../../runtime/planner.ts'
+import type { Names, Plan } from '../../runtime/plan.ts'
 
 export interface Comparison {
-  readonly client: Client
   readonly topology: Topology
   readonly names: Names
-  readonly planner: Planner
+  readonly plan: Plan
+  /** The internal topics that do not exist yet. */
+  readonly newTopics: ReadonlySet<string>
   /** The offsets of the application's group, by topic and partition. */
   readonly committed: ReadonlyMap<string, ReadonlyMap<number, OffsetAndMetadata>>
   /** The layout of each input topic in this topology. */

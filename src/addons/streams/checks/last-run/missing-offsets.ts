@@ -2,10 +2,10 @@
 import { checksumOf, parseMetadata } from '../../runtime/commit-metadata.ts'
 import type { Comparison } from './comparison.ts'
 
-type Facts = Pick<Comparison, 'committed' | 'layouts'>
+type Commits = Pick<Comparison, 'committed' | 'layouts'>
 
 /** Returns true if another commit says that a partition without an offset has had one. */
-export function hadOffset({ committed }: Facts, topic: string, partition: number): boolean {
+export function hadOffset({ committed }: Commits, topic: string, partition: number): boolean {
   const siblings = [...(committed.get(topic)?.values() ?? [])]
   if (siblings.some(({ metadata }) => partition < (parseMetadata(metadata).partitions ?? 0)))
     return true
@@ -15,7 +15,7 @@ export function hadOffset({ committed }: Facts, topic: string, partition: number
 }
 
 /** Returns the stores in which each partition's state can only have come from that of the topic. */
-export function storesOnlyOf({ layouts }: Facts, topic: string): string[] {
+export function storesOnlyOf({ layouts }: Commits, topic: string): string[] {
   const others = [...layouts].flatMap(([input, { stores }]) => (input === topic ? [] : stores))
   return layouts
     .get(topic)!
@@ -28,7 +28,7 @@ export function storesOnlyOf({ layouts }: Facts, topic: string): string[] {
  * than emptied by retention. `used` has the inputs without offsets whose end offset is above 0.
  */
 export function storesOfRecreated(
-  { layouts }: Facts,
+  { layouts }: Commits,
   stores: readonly string[],
   used: readonly string[],
 ): string[] {

@@ -5,17 +5,11 @@
 // A task commits each input that feeds a store before it writes state. Up to 0.10.0, an idle input
 // had no offsets, so state counts as evidence only if nothing else can have written it. A partition
 // without records cannot repeat any, so it needs no offset, unless its topic was recreated.
-import { errors } from '../../../../../protocol/errors.ts'
-import { fetchStableOffsets } from '../../../../client/admin/group-offsets.ts'
-import { type Client, hasCode, LATEST } from '../../../../client/index.ts'
 import { checksumOf, parseMetadata } from '../../runtime/commit-metadata.ts'
-import { findRecord } from '../../runtime/evidence.ts'
 import { listOf } from '../../runtime/waits.ts'
-import { findGroup } from '../../../../client/admin/groups.ts'
-import { Coordinator } from '../../../../client/connection/coordinator.ts'
 import { type Change, commitsOf, type Comparison } from './comparison.ts'
+import { ask, type Inquiry } from './facts.ts'
 import { hadOffset, storesOfRecreated, storesOnlyOf } from './missing-offsets.ts'
-import { allOffsets } from '../../../../client/admin/topic-offsets.ts'
 
 interface MovedOffsets {
   readonly cause: string
@@ -23,16 +17,16 @@ interface MovedOffsets {
   readonly stores: readonly string[]
 }
 
-export async function compareOffsets(comparison: Comparison): Promise<Change[]> {
+export function* compareOffsets(comparison: Comparison): Inquiry<Change[]> {
   const changes: Change[] = []
   for (const topic of comparison.layouts.keys()) {
     const moved = comparison.committed.has(topic)
-      ? ((await findReset(comparison, topic)) ?? (await findMissingPartition(comparison, topic)))
-      : await findMissingOffsets(comparison, topic)
+      ? ((yield* findReset(comparison, topic)) ?? (yield* findMissingPartition(comparison, topic)))
+      : yield* findMissingOffsets(comparison, topic)
     if (moved === null) continue
-    const name = await nameOf(comparison, topic, moved.stores)
+    const name = yield* nameOf(comparison, topic, moved.stores)
     // Another instance may have committed since the offsets were fetched.
-    if (await hasNewCommit(comparison, topic)) continue
+    if (yield* ask('hasNewCommit', topic)) continue
     const kept = comparison.names.isOwn(topic)
       ? `this topic and ${listOf(moved.stores)} keep their data`
       : `these stores keep their state: ${listOf(moved.stores)}`
@@ -48,16 +42,15 @@ export async function compareOffsets(comparison: Comparison): Promise<Change[]> 
  * The name depends on the offsets and on the state, so that an option that stays in the code does
  * not accept a later reset.
  */
-async function nameOf(
-  { client, names, planner, committed }: Comparison,
+function* nameOf(
+  { names, newTopics, committed }: Comparison,
   topic: string,
   stores: readonly string[],
-): Promise<string> {
+): Inquiry<string> {
   const changelogs = stores
     .map((store) => names.changelog(store))
-    .filter((one) => !planner.isNew(one))
-  const found = await Promise.all(changelogs.map((changelog) => client.topic(changelog)))
-  const ends = await allOffsets(client, found, LATEST)
+    .filter((one) => !newTopics.has(one))
+  const ends = yield* ask('endOffsets', changelogs)
   const numbers = [
     ...[...ends.values()].flatMap((partitions) => [...partitions.values()]),
     ...Array.from(committed.get(topic)?.values() ?? [], ({ offset }) => offset),
@@ -65,26 +58,8 @@ async function nameOf(
   return `offsets:${topic}:${checksumOf(numbers.sort((a, b) => a - b).join()).toString(16)}`
 }
 
-async function hasNewCommit(comparison: Comparison, topic: string): Promise<boolean> {
-  const { client, names, committed } = comparison
-  const groupId = names.applicationId
-  const group = { groupId, coordinator: new Coordinator(client, 'group', groupId) }
-  const { partitions } = await client.topic(topic)
-  const wanted = new Map([[topic, partitions.map(({ partitionIndex }) => partitionIndex)]])
-  try {
-    const now = (await fetchStableOffsets(client, group, wanted)).get(topic) ?? []
-    return [...now].some(([partition, { offset, metadata }]) => {
-      const before = committed.get(topic)?.get(partition)
-      return before?.offset !== offset || before.metadata !== metadata
-    })
-  } catch (error) {
-    if (hasCode(error, errors.UNSTABLE_OFFSET_COMMIT)) return true
-    throw error
-  }
-}
-
-async function findReset(comparison: Comparison, topic: string): Promise<MovedOffsets | null> {
-  const { client, committed, layouts } = comparison
+function* findReset(comparison: Comparison, topic: string): Inquiry<MovedOffsets | null> {
+  const { committed, layouts } = comparison
   const offsets = committed.get(topic)!
   const resets = new Map<number, number>()
   for (const [partition, { offset, metadata }] of offsets) {
@@ -93,26 +68,24 @@ async function findReset(comparison: Comparison, topic: string): Promise<MovedOf
   if (resets.size === 0) return null
 
   const fed = layouts.get(topic)!.stores.map(({ name }) => name)
-  const stores = await storesThatCountAgain(comparison, topic, fed)
+  const stores = yield* storesThatCountAgain(comparison, topic, fed)
   if (stores.length === 0) return null
 
-  const nextRecord = await findRecord(client, topic, undefined, resets)
+  const nextRecord = yield* ask('firstRecord', topic, resets)
   const moved = nextRecord?.partition ?? [...resets].find(([, offset]) => offset > 0)?.[0]
   // These partitions have never had a record.
   if (moved === undefined) return null
-  // A running instance may be of an early release, which commits no metadata.
-  if (await isRunning(comparison)) return null
+  // A running instance has accepted the reset, and its tasks may have yet to commit.
+  const state = yield* ask('groupState')
+  if (state !== null && state !== 'Empty') return null
 
   const cause = `The offset of ${topic}-${moved} was reset to ${resets.get(moved)} (or committed by Samsa 0.3.0 or earlier)`
   return { cause, stores }
 }
 
-async function findMissingOffsets(
-  comparison: Comparison,
-  topic: string,
-): Promise<MovedOffsets | null> {
-  const { client, names, planner, committed, layouts } = comparison
-  if (planner.isNew(topic)) return null
+function* findMissingOffsets(comparison: Comparison, topic: string): Inquiry<MovedOffsets | null> {
+  const { names, newTopics, committed, layouts } = comparison
+  if (newTopics.has(topic)) return null
   const cause = `Group ${names.applicationId} has no offsets for ${topic} (they were deleted or have expired, or the topic was recreated)`
 
   const fed = layouts.get(topic)!.stores.map(({ name }) => name)
@@ -125,9 +98,9 @@ async function findMissingOffsets(
       hasStarted ||
       !(isFedByOtherInput(comparison, topic, store) || mayBePunctuated(comparison, topic, store)),
   )
-  let stores = await storesThatCountAgain(comparison, topic, suspects)
-  if (stores.length > 0 && !(await hasRecord(client, topic))) {
-    const used = await usedInputsWithoutOffsets(comparison)
+  let stores = yield* storesThatCountAgain(comparison, topic, suspects)
+  if (stores.length > 0 && !(yield* ask('hasRecord', topic))) {
+    const used = yield* usedInputsWithoutOffsets(comparison)
     stores =
       hasStarted && !used.includes(topic) ? stores : storesOfRecreated(comparison, stores, used)
   }
@@ -137,62 +110,50 @@ async function findMissingOffsets(
   const counting = fed.filter((store) => countsAgain(comparison, topic, store))
   if (!names.isOwn(topic) || committed.size > 0 || counting.length === 0) return null
   // A group that still exists was not deleted: the job has crashed before its first commit.
-  if ((await findGroup(client, names.applicationId))?.groupState) return null
-  return (await findRecord(client, topic)) ? { cause, stores: counting } : null
+  if ((yield* ask('groupState')) !== null) return null
+  return (yield* ask('hasRecord', topic)) ? { cause, stores: counting } : null
 }
 
-async function usedInputsWithoutOffsets(comparison: Comparison): Promise<string[]> {
-  const { client, planner, committed, layouts } = comparison
-  const inputs = [...layouts.keys()].filter((one) => !committed.has(one) && !planner.isNew(one))
-  const found = await Promise.all(inputs.map((input) => client.topic(input)))
-  const ends = await allOffsets(client, found, LATEST)
+function* usedInputsWithoutOffsets(comparison: Comparison): Inquiry<string[]> {
+  const { newTopics, committed, layouts } = comparison
+  const inputs = [...layouts.keys()].filter((one) => !committed.has(one) && !newTopics.has(one))
+  const ends = yield* ask('endOffsets', inputs)
   return inputs.filter((input) => [...(ends.get(input)?.values() ?? [])].some((end) => end > 0))
 }
 
-async function findMissingPartition(
+function* findMissingPartition(
   comparison: Comparison,
   topic: string,
-): Promise<MovedOffsets | null> {
-  const { client, names, committed, layouts } = comparison
+): Inquiry<MovedOffsets | null> {
+  const { names, committed, layouts } = comparison
   const fed = layouts.get(topic)!.stores.map(({ name }) => name)
   if (fed.length === 0) return null
-  for (const { partitionIndex: partition } of (await client.topic(topic)).partitions) {
+  const count = yield* ask('partitionCount', topic)
+  for (let partition = 0; partition < count; partition++) {
     if (committed.get(topic)!.has(partition)) continue
     const stores = hadOffset(comparison, topic, partition)
-      ? await storesThatCountAgain(comparison, topic, fed)
-      : await storesThatCountAgain(comparison, topic, storesOnlyOf(comparison, topic), partition)
-    if (stores.length === 0 || !(await hasRecord(client, topic, partition))) continue
+      ? yield* storesThatCountAgain(comparison, topic, fed)
+      : yield* storesThatCountAgain(comparison, topic, storesOnlyOf(comparison, topic), partition)
+    if (stores.length === 0 || !(yield* ask('hasRecord', topic, partition))) continue
     const cause = `Group ${names.applicationId} has no offset for ${topic}-${partition} (it was deleted or has expired)`
     return { cause, stores }
   }
   return null
 }
 
-/** Looks at all partitions by default. A partition that does not exist has no record. */
-async function hasRecord(client: Client, topic: string, partition?: number): Promise<boolean> {
-  if (partition === undefined) return (await findRecord(client, topic)) !== undefined
-  if (partition >= (await client.topic(topic)).partitions.length) return false
-  return (await findRecord(client, topic, undefined, new Map([[partition, 0]]))) !== undefined
-}
-
-async function isRunning({ client, names }: Comparison): Promise<boolean> {
-  const state = (await findGroup(client, names.applicationId))?.groupState
-  return Boolean(state) && state !== 'Empty'
-}
-
 /** Returns the stores that have state, and would count a repeated record of the topic again. */
-async function storesThatCountAgain(
+function* storesThatCountAgain(
   comparison: Comparison,
   topic: string,
   stores: readonly string[],
   partition?: number,
-): Promise<string[]> {
-  const { client, names, planner } = comparison
+): Inquiry<string[]> {
+  const { names, newTopics } = comparison
   const kept: string[] = []
   for (const store of stores) {
     const changelog = names.changelog(store)
-    if (!countsAgain(comparison, topic, store) || planner.isNew(changelog)) continue
-    if (await hasRecord(client, changelog, partition)) kept.push(store)
+    if (!countsAgain(comparison, topic, store) || newTopics.has(changelog)) continue
+    if (yield* ask('hasRecord', changelog, partition)) kept.push(store)
   }
   return kept
 }
@@ -223,13 +184,13 @@ function isFedByOtherInput(comparison: Comparison, topic: string, store: string)
 
 /** A task with a busy input does not commit an idle one, even if a punctuator has written state. */
 function mayBePunctuated(comparison: Comparison, topic: string, store: string): boolean {
-  const { names, planner, topology, committed, layouts } = comparison
+  const { names, plan, topology, committed, layouts } = comparison
   const hasSameInputs = [...committed.keys()].every((input) => layouts.has(input))
   if (!hasSameInputs) return false
 
   const downstream = layouts.get(topic)!.repartitions.map(({ name }) => names.topic(name))
   const isBusy = (input: string) => committed.has(input) && !downstream.includes(input)
-  const busyProcessors = [...planner.plan().tasks.values()]
+  const busyProcessors = [...plan.tasks.values()]
     .filter(({ topics }) => topics.some(isBusy))
     .flatMap(({ part }) => part.nodes.filter(({ name }) => topology.operatorOf(name) === 'custom'))
   const ancestors = topology.writersOf(store).flatMap((node) => [...topology.ancestorsOf(node)])

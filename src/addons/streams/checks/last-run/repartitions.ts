@@ -1,13 +1,12 @@
 // Finds records that wait in repartition topics which their operator no longer reads.
 import { isRepartitionTopic, REPARTITION_SUFFIX } from '../../../../../protocol/streams-topics.ts'
-import { isRetriableError } from '../../../../client/errors.ts'
-import { findRecord } from '../../runtime/evidence.ts'
 import { type Change, commitsOf, type Comparison } from './comparison.ts'
+import { ask, type Inquiry } from './facts.ts'
 import { previousName } from './layout.ts'
 
 const DRAIN = 'or first run the old topology until it has no lag'
 
-export async function compareRepartitionTopics(comparison: Comparison): Promise<Change[]> {
+export function* compareRepartitionTopics(comparison: Comparison): Inquiry<Change[]> {
   const { topology, names, committed, layouts } = comparison
   const prefix = `${names.applicationId}-`
   const committedTopics = [...committed.keys()]
@@ -25,7 +24,7 @@ export async function compareRepartitionTopics(comparison: Comparison): Promise<
     const name = topic.slice(prefix.length)
     const isAbandoned = !layouts.has(topic)
     if (!isAbandoned && previousName(topology, name, before, now) === undefined) continue
-    const count = await countUnread(comparison, topic)
+    const count = yield* ask('unreadCount', topic)
     if (count === 0) continue
     const unread = `${topic} has ${count} unread ${count === 1 ? 'record' : 'records'}`
     changes.push(isAbandoned ? abandonedTopic(unread, name) : takenTopic(unread))
@@ -51,26 +50,4 @@ function takenTopic(unread: string): Change {
     problem: `${unread}, but another operator seems to have taken its generated name`,
     remedy: `pass each old name in the option 'name' of the operator that had it, ${DRAIN}`,
   }
-}
-
-/**
- * Reads the records, because the lag includes transaction markers. A permanent error, such as a
- * missing permission, only ends the count, so that the rest of the comparison still runs.
- */
-async function countUnread({ client, committed }: Comparison, topic: string): Promise<number> {
-  const { partitions } = (await client.metadata([topic])).topics[0]!
-  if (partitions.length === 0) return 0
-  const from = new Map<number, number>()
-  for (const { partitionIndex } of partitions)
-    from.set(partitionIndex, committed.get(topic)?.get(partitionIndex)?.offset ?? 0)
-
-  let count = 0
-  const countAndContinue = (): boolean => {
-    count++
-    return false
-  }
-  await findRecord(client, topic, countAndContinue, from).catch((error: unknown) => {
-    if (isRetriableError(error)) throw error
-  })
-  return count
 }

@@ -3,12 +3,11 @@
 // Up to 0.10.0, an idle partition kept the layout of an earlier topology. So a store counts as
 // changed only if no commit has its present form.
 import { maxOf } from '../../../../../base/arrays.ts'
-import { EARLIEST, listOffsets } from '../../../../client/index.ts'
 import { canPassStoreName, isGeneratedName } from '../../describe.ts'
 import { checksumOf, type StoreLayout } from '../../runtime/commit-metadata.ts'
-import { describeMovedKey, findRecord, hasEntries } from '../../runtime/evidence.ts'
 import { listOf } from '../../runtime/waits.ts'
 import { type Change, type Commit, commitsOf, type Comparison } from './comparison.ts'
+import { ask, type Inquiry } from './facts.ts'
 import { previousName } from './layout.ts'
 
 /** An input topic of which the application has processed records. */
@@ -22,7 +21,7 @@ interface Input {
 
 const UNDO = 'undo the edit'
 
-export async function compareStores(comparison: Comparison): Promise<Change[]> {
+export function* compareStores(comparison: Comparison): Inquiry<Change[]> {
   /** By store, because several inputs can feed one. */
   const changes = new Map<string, Change>()
   for (const [topic, { stores }] of comparison.layouts) {
@@ -31,10 +30,10 @@ export async function compareStores(comparison: Comparison): Promise<Change[]> {
     const oldStores = commits.flatMap(({ layout }) => layout?.stores ?? [])
     const input = { topic, commits, stores, oldStores }
     for (const { name } of goneStores(comparison, input).filter(isBuffer))
-      if (await holdsEntries(comparison, name))
+      if (yield* holdsEntries(comparison, name))
         changes.set(name, lostBuffer(name, undoRenaming(comparison, input)))
     for (const store of stores.filter(({ name }) => !changes.has(name))) {
-      const change = await compareStore(comparison, input, store)
+      const change = yield* compareStore(comparison, input, store)
       if (change !== null) changes.set(store.name, change)
     }
   }
@@ -46,8 +45,8 @@ function isBuffer({ kind }: StoreLayout): boolean {
   return kind === 'suppression' || kind === 'outer-join'
 }
 
-function holdsEntries({ client, names }: Comparison, store: string): Promise<boolean> {
-  return hasEntries(client, names.changelog(store))
+function holdsEntries({ names }: Comparison, store: string): Inquiry<boolean> {
+  return ask('hasEntries', names.changelog(store))
 }
 
 function accepting(store: string, effect: string): Pick<Change, 'acceptance'> {
@@ -78,15 +77,15 @@ function goneStores({ topology }: Comparison, { oldStores }: Input): StoreLayout
   return [...byName.values()].filter(({ name }) => !remaining.has(name))
 }
 
-async function compareStore(
+function* compareStore(
   comparison: Comparison,
   input: Input,
   store: StoreLayout,
-): Promise<Change | null> {
+): Inquiry<Change | null> {
   const { name } = store
-  const isNew = comparison.planner.isNew(comparison.names.changelog(name))
+  const isNew = comparison.newTopics.has(comparison.names.changelog(name))
   const isFed = wasFed(comparison, input, name)
-  if (isBuffer(store) && !isFed && (isNew || !(await holdsEntries(comparison, name)))) return null
+  if (isBuffer(store) && !isFed && (isNew || !(yield* holdsEntries(comparison, name)))) return null
   if (isNew) return emptyStore(comparison, input, store)
   if (!isFed) {
     return {
@@ -98,8 +97,11 @@ async function compareStore(
     }
   }
   const change = changedStore(comparison, input, store)
-  if (change !== null && (!isBuffer(store) || (await holdsEntries(comparison, name)))) return change
-  return (await movedKeys(comparison, input, store)) ?? deletedWindows(comparison, input, name)
+  if (change !== null && (!isBuffer(store) || (yield* holdsEntries(comparison, name))))
+    return change
+  return (
+    (yield* movedKeys(comparison, input, store)) ?? (yield* deletedWindows(comparison, input, name))
+  )
 }
 
 /** Names the stores that are gone, because they may have been renamed. */
@@ -172,36 +174,36 @@ function shapeOf({ kind, windows }: StoreLayout): string {
 }
 
 /** Finds an added or removed repartition before the store that moves a key to another task. */
-async function movedKeys(
-  { client, names }: Comparison,
+function* movedKeys(
+  { names }: Comparison,
   { topic, commits, oldStores }: Input,
   { name, isDirect }: StoreLayout,
-): Promise<Change | null> {
+): Inquiry<Change | null> {
   const oldVersions = oldStores.filter((old) => old.name === name)
   if (oldVersions.length === 0 || oldVersions.some((old) => old.isDirect === isDirect)) return null
   const ends = commits.map(({ partition, offset }) => [partition, offset] as const)
-  const { partitions } = await client.topic(names.changelog(name))
-  const movedKey = await describeMovedKey(client, topic, ends, partitions.length)
+  const count = yield* ask('partitionCount', names.changelog(name))
+  const movedKey = yield* ask('movedKey', topic, ends, count)
   if (movedKey === null) return null
   const change = `A repartition of ${topic} was ${isDirect ? 'removed' : 'added'} before store ${name}`
   return { problem: `${change}, which separates keys from their state: ${movedKey}`, remedy: UNDO }
 }
 
 /** Finds open windows that retention has deleted from the changelog of an earlier release. */
-async function deletedWindows(
-  { client, names, topology }: Comparison,
+function* deletedWindows(
+  { names, topology }: Comparison,
   { commits }: Input,
   name: string,
-): Promise<Change | null> {
+): Inquiry<Change | null> {
   const { retentionMs } = topology.stores().find((store) => store.name === name)!
   if (retentionMs === null) return null
   const topic = names.changelog(name)
-  const { partitions } = await client.topic(topic)
+  const count = yield* ask('partitionCount', topic)
   for (const { partition, isOld, times } of commits) {
-    if (!isOld || times.length === 0 || partition >= partitions.length) continue
-    const start = (await listOffsets(client, topic, [partition], EARLIEST)).get(partition) ?? 0
+    if (!isOld || times.length === 0 || partition >= count) continue
+    const start = yield* ask('logStartOffset', topic, partition)
     if (start === 0) continue
-    const first = await findRecord(client, topic, undefined, new Map([[partition, start]]))
+    const first = yield* ask('firstRecord', topic, new Map([[partition, start]]))
     const expiredBefore = maxOf(times.map(([, ms]) => ms)) - retentionMs
     if (first !== undefined && first.timestamp <= expiredBefore) continue
     return {
