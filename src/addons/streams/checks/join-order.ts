@@ -11,8 +11,9 @@ import { sourcesOf } from './split-keys.ts'
 const REPARTITION = 'repartition({ keepNames: true })'
 const SECOND_APPLICATION =
   'the other side has passed a foreign-key join, or has returned to the tasks that repartitioned ' +
-  'it. Instead, write the other side to a topic with to(), and run the join in a second ' +
-  'application once the first has caught up'
+  'it. Instead, replace the join with to() on the other side, and leave all earlier operators in ' +
+  'place, so that their stores keep their names. Run the join in a second application, whose ' +
+  'stores start empty, once the first has caught up'
 
 export function joinOrderProblem(topology: Topology): StreamsError | null {
   for (const join of topology.meetings.filter(({ rule }) => rule === 'pair')) {
