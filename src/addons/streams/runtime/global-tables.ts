@@ -40,7 +40,8 @@ export class GlobalTables {
         codecs,
         signal: instance.signal,
         metadataMaxAgeMs: instance.metadataMaxAgeMs,
-        kept: { store, replica, accepts: globalRowFilter(source, { ...reports, unreadable }) },
+        kept: { store, replica },
+        accepts: globalRowFilter(source, { ...reports, unreadable }),
         pauseDuring: (reload) => {
           this.reloads.add(reload)
           return reload.finally(() => this.reloads.delete(reload))

@@ -73,6 +73,8 @@ export async function fetchTopicOffsets(
 export class Replica {
   /** The next changelog offset to read, by partition. Empty for new state. */
   readonly offsets: Map<number, number>
+  /** For a global table, the highest applied timestamp of each partition. */
+  readonly times: Map<number, number>
   readonly #marks: Map<number, LogMark>
   #wasEmptied = false
   readonly #entries: Entries
@@ -102,6 +104,7 @@ export class Replica {
     this.#allBufferedBytes = allBufferedBytes
     this.#entries = disk ?? new MemoryEntries()
     this.offsets = new Map(disk?.place?.offsets)
+    this.times = new Map(disk?.place?.times)
     this.#marks = new Map(disk?.place?.marks)
     this.#disk = disk
     this.#clock = clock
@@ -191,12 +194,26 @@ export class Replica {
    * offset is NaN, which means unknown.
    */
   advance(partition: number, offset: number, last?: MarkedRecord): void {
+    this.#move(partition, offset, last)
+    if (!Number.isNaN(offset)) this.#saveIfDue()
+  }
+
+  /** Like `advance`, for the last applied records of several partitions. */
+  advancePast(lasts: ReadonlyMap<number, MarkedRecord>): void {
+    for (const [partition, last] of lasts) this.#move(partition, last.offset + 1, last)
+    this.#saveIfDue()
+  }
+
+  #move(partition: number, offset: number, last?: MarkedRecord): void {
     if (last !== undefined && last.offset >= 0) this.#marks.set(partition, markOf(last))
     if (this.#state === 'foreign' || Number.isNaN(offset)) return
     if (this.#state === 'ahead' || offset !== this.offsets.get(partition)) this.#state = 'unsaved'
     this.#unsavedRecords += offset - (this.offsets.get(partition) ?? offset)
     this.offsets.set(partition, offset)
     this.#readAt = this.#clock.now()
+  }
+
+  #saveIfDue(): void {
     const isFull = this.#isBufferFull()
     const isOld = this.#clock.monotonic() - this.#savedAt >= SAVE_MS
     if (isFull || isOld || this.#unsavedRecords >= SAVE_RECORDS) this.save()
@@ -219,7 +236,8 @@ export class Replica {
     if (this.#state !== 'unsaved') return
     const offsets = [...this.offsets]
     const marks = [...this.#marks]
-    this.#disk?.save({ topicId: this.#topicId, offsets, marks, savedAt: this.#readAt })
+    const times = this.times.size > 0 ? { times: [...this.times] } : {}
+    this.#disk?.save({ topicId: this.#topicId, offsets, marks, ...times, savedAt: this.#readAt })
     this.#state = 'saved'
     this.#unsavedRecords = 0
     this.#savedAt = this.#clock.monotonic()

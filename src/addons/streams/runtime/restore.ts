@@ -11,6 +11,7 @@ import { type Client, consume, EARLIEST, LAST_STABLE, listOffsets } from '../../
 import { StreamsError } from '../errors.ts'
 import type { InputRecord } from '../record-queue.ts'
 import type { Serialized, StateStore } from '../state/state-store.ts'
+import { NewestRows } from './newest-rows.ts'
 import type { Prepare } from './preparation.ts'
 import type { Replica } from './replicas.ts'
 
@@ -30,8 +31,6 @@ export interface Changelog {
 export interface LocalStore {
   readonly store: StateStore
   readonly replica: Replica
-  /** Selects the records to store. Default: all. */
-  readonly accepts?: (record: InputRecord) => boolean
 }
 
 /**
@@ -65,13 +64,13 @@ export async function restore(
  * offset `next`. Resolves when the on-disk store can accept more writes.
  */
 export function apply(
-  { store, replica, accepts }: LocalStore,
+  { store, replica }: LocalStore,
   records: readonly InputRecord[],
   partition: number,
   next: number,
 ): Promise<void> {
   try {
-    for (const { key, value, timestamp } of accepts ? records.filter(accepts) : records) {
+    for (const { key, value, timestamp } of records) {
       if (key !== null) store.restore(key, value, timestamp)
     }
   } catch (error) {
@@ -113,6 +112,8 @@ export interface GlobalUpdates {
   /** The maximum time until new partitions are discovered. */
   readonly metadataMaxAgeMs: number
   readonly kept: LocalStore
+  /** Selects the records to store. */
+  readonly accepts: (record: InputRecord) => boolean
   readonly prepare: Prepare
   /** Delays the processing of further input until `reload` has settled. */
   pauseDuring(reload: Promise<void>): Promise<void>
@@ -130,6 +131,7 @@ export interface GlobalUpdates {
 export async function follow(client: Client, topic: string, to: GlobalUpdates): Promise<void> {
   const { codecs } = to
   const { store, replica } = to.kept
+  const rows = new NewestRows(store, replica, to.accepts)
   const positions = new Map(replica.offsets)
   await prepareExistingEntries(to.prepare, store, topic)
   let isStalled = false
@@ -146,19 +148,16 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
   }
   const read = async (follow: boolean, signal: AbortSignal) => {
     const from = new Map(positions)
-    const options = { codecs, signal, follow, from, reset, committed: true }
+    const options = { codecs, signal, follow, from, reset, committed: true, byTime: true }
     for await (const records of consume(
       client,
       topic,
       follow ? { ...options, onRetriableError } : options,
     )) {
       await to.prepare(store.serdes, records, topic)
-      for (const partition of new Set(records.map((record) => record.partition))) {
-        if (to.signal.aborted) return
-        const own = records.filter((record) => record.partition === partition)
-        positions.set(partition, own.at(-1)!.offset + 1)
-        await apply(to.kept, own, partition, positions.get(partition)!)
-      }
+      if (to.signal.aborted) return
+      for (const { partition, offset } of records) positions.set(partition, offset + 1)
+      await rows.apply(records)
     }
   }
   const reload = async () => {
@@ -166,6 +165,7 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
       to.warn(`Reloading global table ${store.name}, because ${topic} was emptied or truncated`)
       replica.clear()
     }
+    rows.rewind()
     positions.clear()
     await addNew(client, topic, positions)
     isOutOfRange = false

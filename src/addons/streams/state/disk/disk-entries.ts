@@ -35,6 +35,11 @@ export interface ChangelogPosition {
   readonly offsets: readonly (readonly [number, number])[]
   /** Pairs of a partition and its last applied record. Earlier releases did not save them. */
   readonly marks?: readonly (readonly [number, LogMark])[]
+  /**
+   * For a global table, pairs of a partition and its highest applied timestamp. Releases up to
+   * 0.12.0 did not save them.
+   */
+  readonly times?: readonly (readonly [number, number])[]
   /** The wall-clock time at which the offsets were last known to be current. */
   readonly savedAt: number
 }
