@@ -28,7 +28,7 @@ export { type SchemaSerde, schemaSerde, type SchemaSerdeOptions } from './schema
 export { JoinWindows, SessionWindows, SlidingWindows, TimeWindows } from './windows.ts'
 export { type Consumed, type ConsumedTable, StreamsBuilder } from './streams-builder.ts'
 export type { TimestampExtractor, TopicNameExtractor, Topology } from './topology.ts'
-export type { KStream, Processed, Repartitioned } from './dsl/k-stream.ts'
+export type { Filtered, KStream, Processed, Repartitioned } from './dsl/k-stream.ts'
 export type { Branches } from './dsl/branches.ts'
 export type { SerdeOptions } from './dsl/stage.ts'
 export type { AsyncCall, AsyncOptions } from './dsl/async-calls.ts'

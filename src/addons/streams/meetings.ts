@@ -22,7 +22,7 @@ export interface Meeting {
    * - 'all': any two records of a key must meet.
    * - 'table': the same, unless the table is looked up, which allows a copy in each partition.
    * - 'pair': a record of the first side must meet those of the second.
-   * - 'lookup': the same, but the first side reports only the keys that its task's table lacks.
+   * - 'lookup': the same, but the first side enters only the keys that its task's table lacks.
    */
   readonly rule: 'all' | 'table' | 'pair' | 'lookup'
   readonly sides: readonly Side[]
@@ -37,6 +37,8 @@ export const ANY_TIME = { beforeMs: Infinity, afterMs: Infinity } as const
 export interface KeyWatch {
   /** `isNew` is false if the task's store already had this key and window. */
   enter(id: string, time: number, isNew: boolean): void
+  /** Reports that a record at `time` has looked up a row. The key is not serialized. */
+  use(key: unknown, time: number, rowTime: number): void
   /** Withdraws a key, because its row or its subscription was deleted. */
   remove(id: string): void
 }

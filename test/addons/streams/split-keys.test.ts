@@ -344,6 +344,107 @@ describe.each([0, 5000])('dummy records as in the guide, %i ms apart,', (pauseMs
   })
 })
 
+test.each([undefined, 'named'])(
+  'the advised filter keeps the state of a job that dummy records have stopped (store: %s)',
+  async (as) => {
+    const { send, run, close, cluster, values, messages, now } = await virtualStage({
+      in: 2,
+      out: 1,
+    })
+    const counting = (change) => (builder) =>
+      change(builder.stream('in', text))
+        .groupByKey()
+        .windowedBy(TimeWindows.ofSizeWithNoGrace(1000))
+        .count({ as })
+        .suppress(Suppressed.untilWindowCloses())
+        .toStream()
+        .map(({ key }, count) => [key, `${key}=${count}`], text)
+        .filter((key) => key === 'k')
+        .to('out')
+    const runOnce = (change = (stream) => stream) => run(counting(change)).then(close)
+    const timestamp = now()
+    await send('in', ['x', 'x'], { timestamp })
+    await runOnce()
+    await send('in', ['x'], { timestamp })
+    for (const partition of [0, 1]) await send('in', ['x'], { key: 'dummy', partition })
+    await runOnce()
+    expect(messages.splice(0)).toEqual([
+      expect.stringMatching(/dummy records.*filter\(predicate, \{ keepNames: true \}\)/),
+    ])
+    await cluster.pass(5000)
+    for (let i = 0; i < 40; i++) await send('in', ['x'], { key: `tick-${i}` })
+    await runOnce((stream) => stream.filter((key) => key !== 'dummy', { keepNames: true }))
+    expect([await values('out'), messages]).toEqual([['k=3'], []])
+  },
+)
+
+describe('a table whose rows two partitioners have written', () => {
+  const json = { key: text.key, value: Serdes.json() }
+  const looking = (table) => (builder) =>
+    builder
+      .stream('in', text)
+      .join(...table(builder), (_event, row) => JSON.stringify(row))
+      .to('out', text)
+  const local = looking((builder) => [builder.table('rows', json)])
+  const global = looking((builder) => [builder.globalTable('rows', json), String])
+
+  /** The old row is in the partition of murmur2. */
+  async function setUpRows(old: string, current: string) {
+    const stage = await virtualStage({ in: 3, rows: 3, out: 1 })
+    const partition = (partitionOfKey('k', 3) + 1) % 3
+    await stage.send('rows', [old])
+    await stage.cluster.pass(10)
+    await stage.send('rows', [current], { partition })
+    await stage.cluster.pass(10)
+    return { ...stage, partition }
+  }
+
+  test('stops a lookup of the old row before any output, and the advice gives the new row', async () => {
+    const { send, run, close, reset, values, messages } = await setUpRows('1', '2')
+    await send('in', ['x'])
+    await run(local).then(close)
+    expect([messages.splice(0), await values('out')]).toEqual([
+      [expect.stringMatching(/'k' in rows-\d, although rows-\d .*globalTable\('rows'\).*reset/)],
+      [],
+    ])
+    await reset(global)
+    await run(global)
+    expect([messages, await values('out')]).toEqual([[], ['2']])
+  })
+
+  test('stops a foreign-key join that uses the old row', async () => {
+    const { send, run, messages } = await setUpRows('1', '2')
+    await send('in', ['k'], { key: 'order' })
+    await run((builder) => JOINS['foreign key'](builder, builder.table('rows', text)))
+    expect(messages).toEqual([expect.stringContaining('has a newer one')])
+  })
+
+  test('continues if only the encoding of the value differs', async () => {
+    const { send, run, values, messages } = await setUpRows('{"a":1,"b":2}', '{ "b": 2, "a": 1 }')
+    await send('in', ['x'])
+    await run(local)
+    expect([messages, await values('out')]).toEqual([[], ['{"a":1,"b":2}']])
+  })
+
+  test('continues if the events have moved with the rows', async () => {
+    const { send, run, values, messages, partition } = await setUpRows('1', '2')
+    await send('in', ['x'], { partition })
+    await run(local)
+    expect([messages, await values('out')]).toEqual([[], ['2']])
+  })
+
+  test('keeps the order of one partition in a global table, whatever its timestamps', async () => {
+    const { send, run, cluster, values, partition, now } = await setUpRows('1', '2')
+    await run(global)
+    await send('rows', ['0'], { key: 'other', partition: (partition + 1) % 3 })
+    await send('rows', ['3'], { partition, timestamp: now() - 60_000 })
+    await cluster.pass(1000)
+    await send('in', ['x'])
+    await cluster.pass(1000)
+    expect(await values('out')).toEqual(['3'])
+  })
+})
+
 test('a join with a table stops for a stream whose keys go round-robin', async () => {
   const { joined, send, messages } = await setUp('murmur2', 'murmur2', [])
   for (const partition of [0, 1, 2]) await send('in', ['x'], { key: '1', partition })

@@ -50,6 +50,8 @@ export class KeyPlaces {
    * which compaction and retention can leave any subset.
    */
   hasStoredSplits = false
+  /** Called when a row of a looked-up table is written, and another task has the same key. */
+  onCopy: (id: string) => void = () => {}
   readonly #meeting: Meeting
   readonly #now: () => number
   readonly #places = new Map<string, Place[]>()
@@ -106,6 +108,8 @@ export class KeyPlaces {
       this.needsHistory ||= !at.isStored && (this.#lacksKeys || this.#lacksTimes)
     }
     if (!this.hasSuspects || places === undefined) return
+    if (at.side === 1 && places.some((one) => one.side === 1 && one.partition !== at.partition))
+      this.onCopy(id)
     for (const other of places) {
       if (!this.#isSplit(place, time, other)) continue
       if (place.isStored && other.isStored) this.hasStoredSplits = true
@@ -115,6 +119,11 @@ export class KeyPlaces {
 
   remove(id: string, { partition, side }: Location): void {
     this.#forget(id, (place) => place.partition === partition && place.side === side)
+  }
+
+  /** Returns the places in which a looked-up table has a row with this key. */
+  rowsOf(id: string): Place[] {
+    return this.#places.get(id)?.filter(({ side }) => side === 1) ?? []
   }
 
   get hasSplits(): boolean {

@@ -61,7 +61,7 @@ export function outdatedPlace(
 
 /** `topicsOf` returns the input topics of a side, which are `given` or repartition topics. */
 export function splitKeyError(
-  { by }: Meeting,
+  { by, rule, sides }: Meeting,
   { id, places }: Split,
   topicsOf: (side: number) => { readonly all: string[]; readonly given: string[] },
 ): StreamsError {
@@ -73,6 +73,11 @@ export function splitKeyError(
   const suspects = [...places.filter(({ isStray }) => isStray), ...places]
   const blamed = suspects.map(({ side }) => topicsOf(side).given).find(({ length }) => length > 0)
   const topics = blamed ?? topicsOf(places[0].side).all
+  const isOfStreams = rule !== 'lookup' && sides.every(({ rows }) => rows === undefined)
+  const filtering = isOfStreams
+    ? '. If the key belongs to dummy records, keep the state instead, and drop the key before ' +
+      'this operator with filter(predicate, { keepNames: true })'
+    : ''
   return new StreamsError(
     'NOT_COPARTITIONED',
     `The results of ${by} would be wrong, because the key ${describeKey(bytesOf(id))} is in ` +
@@ -80,6 +85,6 @@ export function splitKeyError(
       'partitioner than murmur2, unless the topic has gained partitions. Read it with ' +
       `stream('${topics[0]}').repartition(), and toTable() for a table. Or recreate it, and ` +
       'produce it with murmur2 (in kcat and other librdkafka clients, set ' +
-      `partitioner=murmur2_random). Then, to start again, ${START_AGAIN}`,
+      `partitioner=murmur2_random). Then, to start again, ${START_AGAIN}${filtering}`,
   )
 }

@@ -257,6 +257,7 @@ function receive<KO, VO>(
       const found = key === null ? null : get(key)
       if (found === null && key !== null && !leaves)
         context.keys?.enter(idOf(key), record.timestamp, true)
+      if (found !== null && !leaves) context.keys?.use(key, record.timestamp, found.timestamp)
       count(key, found !== null)
       if (instruction === (found === null ? 'answer-if-found' : 'answer-if-missing')) return
       const other = leaves ? null : (found?.value ?? null)

@@ -53,6 +53,15 @@ export interface Repartitioned<K, V> extends SerdeOptions<K, V> {
   readonly keepNames?: boolean
 }
 
+/** Options of KStream.filter. */
+export interface Filtered {
+  /**
+   * Take none of the numbers in generated names, so that adding this filter to an existing
+   * application renames none of its stores and topics. Default: false.
+   */
+  readonly keepNames?: boolean
+}
+
 /** Options of KStream.process. */
 export interface Processed<K, V> extends SerdeOptions<K, V> {
   readonly stores?: readonly StoreBuilder[]
@@ -72,13 +81,17 @@ export class KStream<K, V> {
   }
 
   /** Keeps the records for which `predicate` returns true. */
-  filter<VR extends V>(predicate: (key: K, value: V) => value is VR): KStream<K, VR>
-  filter(predicate: (key: K, value: V) => boolean): KStream<K, V>
-  filter(predicate: (key: K, value: V) => boolean): KStream<K, V> {
+  filter<VR extends V>(
+    predicate: (key: K, value: V) => value is VR,
+    options?: Filtered,
+  ): KStream<K, VR>
+  filter(predicate: (key: K, value: V) => boolean, options?: Filtered): KStream<K, V>
+  filter(predicate: (key: K, value: V) => boolean, options: Filtered = {}): KStream<K, V> {
     const isKept = requireSynchronous('filter', predicate)
-    return this.#addOperator('KSTREAM-FILTER-', this.#stage, (record, context) => {
+    const handle: Handle<K, V, K, V> = (record, context) => {
       if (isKept(record.key, record.value)) context.forward(record)
-    })
+    }
+    return this.#addOperator('KSTREAM-FILTER-', this.#stage, handle, options)
   }
 
   /** Drops the records for which `predicate` returns true. */
@@ -462,9 +475,10 @@ export class KStream<K, V> {
     prefix: string,
     to: Stage<KR, VR>,
     handle: Handle<K, V, KR, VR>,
+    { keepNames }: Filtered = {},
   ): KStream<KR, VR> {
     const { graph } = this.#stage
-    const name = graph.newName(prefix)
+    const name = keepNames ? graph.unusedName(`${this.#stage.name}-filter`) : graph.newName(prefix)
     graph.process<K, V, KR, VR>(
       { name, operator: 'stateless' },
       (context) => (record) => handle(record, context),

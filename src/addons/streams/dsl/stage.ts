@@ -62,6 +62,13 @@ export class Graph {
     return name
   }
 
+  /** Returns a name for a node that takes none of the generated numbers. */
+  unusedName(prefix: string): string {
+    let number = 1
+    while (this.topology.node(`${prefix}-${number}`) !== undefined) number++
+    return `${prefix}-${number}`
+  }
+
   newStoreName(prefix: string): string {
     return this.newName(`${prefix}STATE-STORE-`)
   }

@@ -24,7 +24,9 @@ export function joinRecords<K, V>(
     const { key, value } = record
     const of = isMissing(value) ? null : (how.select(key, value) ?? null)
     if (isMissing(value)) return context.drop('null-key-or-value')
-    const other = of === null ? null : (get(of)?.value ?? null)
+    const row = of === null ? null : get(of)
+    const other = row?.value ?? null
+    if (row !== null) context.keys?.use(of, record.timestamp, row.timestamp)
     how.count(of, other !== null)
     if (of === null && !how.isLeft) {
       // The selector of a global table returns null on purpose, to skip a record.

@@ -10,6 +10,7 @@ import {
   listOffsets,
 } from '../../../client/index.ts'
 import type { KeyPlaces } from '../checks/key-places.ts'
+import type { RowEvidence } from '../checks/outdated-rows.ts'
 import type { RowHistory } from '../checks/split-keys.ts'
 import type { EntryTime } from '../meetings.ts'
 import { splitTime } from '../serdes.ts'
@@ -74,6 +75,24 @@ function addEntry(places: KeyPlaces, changelog: SurveyedChangelog, record: Consu
   }
   const [id, start] = splitTime(key.subarray(0, -SEQUENCE_BYTES))
   places.add(binaryString(id), changelog.time === 'window-start' ? start : timestamp, at)
+}
+
+/** Passes each record of a table's topic to the evidence for its key. */
+export async function readVersions(
+  client: Client,
+  topic: string,
+  evidence: readonly RowEvidence[],
+): Promise<void> {
+  const byKey = Map.groupBy(evidence, ({ use }) => use.id)
+  await findRecord(client, topic, ({ key, value, partition, timestamp }) => {
+    const all = key && byKey.get(binaryString(key))
+    if (!all) return false
+    // A view would keep its whole response in memory.
+    const copies = { key: Buffer.from(key), value: value && Buffer.from(value) }
+    const version = { ...copies, partition, timestamp }
+    for (const one of all) one.add(version)
+    return false
+  })
 }
 
 /** Returns what one partition of a table's topics has for each of these keys. */

@@ -4,6 +4,8 @@ import { minOf } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import type { Client } from '../../../client/index.ts'
 import { KeyPlaces, type Split } from '../checks/key-places.ts'
+import { outdatedRowError, RowEvidence, tableSourceOf } from '../checks/outdated-rows.ts'
+import { RowUses } from '../checks/row-uses.ts'
 import {
   meetingsAtRisk,
   outdatedPlace,
@@ -14,9 +16,10 @@ import {
 import type { KeyWatch, KeyWatches, Meeting } from '../meetings.ts'
 import type { Topology } from '../topology.ts'
 import type { ActiveTask } from './active-task.ts'
-import { readRows, surveyChangelog, type SurveyedChangelog } from './key-survey.ts'
+import { readRows, readVersions, surveyChangelog, type SurveyedChangelog } from './key-survey.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import type { Planner } from './planner.ts'
+import type { Prepare } from './preparation.ts'
 import type { StallMonitor } from './stall-monitor.ts'
 import { requestWait } from './waits.ts'
 
@@ -36,6 +39,7 @@ export interface SplitKeysOptions {
   readonly names: Names
   readonly planner: Planner
   readonly monitor: StallMonitor
+  readonly prepare: Prepare
   /** Retries an operation on retriable errors. */
   readonly persist: <T>(work: () => Promise<T>) => Promise<T>
 }
@@ -43,6 +47,8 @@ export interface SplitKeysOptions {
 interface Watched {
   readonly meeting: Meeting
   readonly places: KeyPlaces
+  /** Set for a lookup in a table whose rows are the records of a topic. */
+  readonly uses: RowUses | null
   readonly changelogs: readonly SurveyedChangelog[]
   /** The tasks of the meeting's sub-topology. */
   tasks: readonly PlannedTask[]
@@ -73,9 +79,11 @@ export class SplitKeys {
         one ? { topic: names.changelog(one.store), side, time: one.time, offsets: new Map() } : [],
       )
       const places = new KeyPlaces(meeting, () => clock.now())
+      const source = tableSourceOf(topology, meeting)
       return {
         meeting,
         places,
+        uses: source ? new RowUses(source, places) : null,
         changelogs: stored,
         tasks: [],
         remote: [],
@@ -92,7 +100,7 @@ export class SplitKeys {
       this.#watched.flatMap((watched) =>
         watched.meeting.sides.flatMap(({ node: own, rows }, side) =>
           own === node && this.#tasksOf(watched).length > 1
-            ? { key: rows, watch: watchOf(watched.places, partition, side) }
+            ? { key: rows, watch: watchOf(watched, partition, side) }
             : [],
         ),
       )
@@ -117,6 +125,7 @@ export class SplitKeys {
     const hasState = assigned.some((task) => task.hasState())
     for (const watched of this.#watched) {
       watched.places.reset(this.#tasksOf(watched).length)
+      watched.uses?.reset(this.#tasksOf(watched).length)
       watched.places.needsHistory = watched.remote.length > 0 || hasState
       watched.historyAt = 0
     }
@@ -128,7 +137,7 @@ export class SplitKeys {
   refresh(): void {
     const now = this.#options.clock.monotonic()
     if (this.#survey !== null) return
-    if (now >= this.#renewAt && !this.#watched.some(({ places }) => places.hasSplits)) {
+    if (now >= this.#renewAt && !this.#watched.some(isSuspected)) {
       this.#renewAt = now + RENEW_MS
       for (const { places } of this.#watched) places.renew()
     }
@@ -140,7 +149,7 @@ export class SplitKeys {
     const { clock } = this.#options
     const surveyAt = this.#survey === null ? this.#surveyAt : clock.monotonic() + SURVEY_MS
     const times = this.#watched.map((watched) => {
-      if (watched.places.hasSplits) return watched.confirmAt
+      if (isSuspected(watched)) return watched.confirmAt
       return this.#survey !== null || needsSurvey(watched) ? surveyAt : Infinity
     })
     return clock.now() + minOf(times) - clock.monotonic()
@@ -152,8 +161,10 @@ export class SplitKeys {
    */
   check(): Promise<void> | null {
     if (this.#verdict !== null) return this.#verdict
+    const { clock } = this.#options
+    for (const { uses } of this.#watched) uses?.review(clock.now())
     const due = this.#watched.filter(
-      ({ places, confirmAt }) => places.hasSplits && confirmAt <= this.#options.clock.monotonic(),
+      (one) => isSuspected(one) && one.confirmAt <= clock.monotonic(),
     )
     if (due.length === 0) return null
     const judge = async () => {
@@ -178,7 +189,33 @@ export class SplitKeys {
       await persist(() => planner.refresh())
       throw splitKeyError(meeting, split, (side) => this.#topicsOf(watched, side))
     }
+    if (watched.uses !== null) await this.#judgeUses(watched, watched.uses)
     watched.confirmAt = clock.monotonic() + CONFIRM_PAUSE_FACTOR * (clock.monotonic() - startedAt)
+  }
+
+  async #judgeUses({ meeting, tasks }: Watched, uses: RowUses): Promise<void> {
+    const { client, clock, monitor, persist, planner, prepare } = this.#options
+    const { source } = uses
+    const topic = source.topics[0]!
+    const suspects = uses.takeSuspects(clock.now())
+    if (suspects.length === 0) return
+    const read = async () => {
+      const all = suspects.map((use) => new RowEvidence(use, tasks.length))
+      await readVersions(client, topic, all)
+      return all
+    }
+    const wait = requestWait(`to check the keys of ${topic}`, [topic])
+    for (const evidence of await monitor.during(wait, persist(read))) {
+      const { current, partition } = evidence.use
+      if (evidence.isCurrent) current.add(partition)
+      const versions = evidence.versions()
+      if (versions === null) continue
+      await prepare(source, [versions.used, versions.newer], topic)
+      const error = outdatedRowError(meeting, source, versions)
+      if (error === null) continue
+      await persist(() => planner.refresh())
+      throw error
+    }
   }
 
   /** Returns the rows of the split keys by side, partition and key. */
@@ -257,17 +294,24 @@ export class SplitKeys {
   }
 }
 
-function needsSurvey({ places, changelogs, tasks, remote }: Watched): boolean {
-  if (changelogs.length === 0 || tasks.length === 0) return false
-  return places.needsHistory || (places.hasSuspects && remote.length > 0)
+function isSuspected({ places, uses }: Watched): boolean {
+  return places.hasSplits || uses?.hasSuspects === true
 }
 
-function watchOf(places: KeyPlaces, partition: number, side: number): KeyWatch {
+function needsSurvey({ places, uses, changelogs, tasks, remote }: Watched): boolean {
+  if (changelogs.length === 0 || tasks.length === 0) return false
+  return (
+    places.needsHistory || ((places.hasSuspects || uses?.isEmpty === false) && remote.length > 0)
+  )
+}
+
+function watchOf({ places, uses }: Watched, partition: number, side: number): KeyWatch {
   const at = { partition, side, isStored: false }
   return {
     enter(id, time, isNew) {
       if (isNew || places.hasStoredSplits) places.add(id, time, at)
     },
+    use: (key, time, rowTime) => uses?.add(key, partition, time, rowTime),
     remove: (id) => places.remove(id, at),
   }
 }
