@@ -544,9 +544,9 @@ test('a self-join with one repartitioned side is rejected, and its remedy is com
   }
   const before = await snapshot()
   await run(selfJoin((all) => all))
-  expect(messages.splice(0)).toEqual([expect.stringMatching(/read in before.*repartition\(\)/)])
+  expect(messages.splice(0)).toEqual([expect.stringMatching(/read in before.*right\.repartition/)])
   expect(await snapshot()).toEqual(before)
-  await run(selfJoin((all) => all.repartition()))
+  await run(selfJoin((all) => all.repartition({ keepNames: true })))
   expect([matches, messages]).toEqual([transfers.length, []])
 })
 
