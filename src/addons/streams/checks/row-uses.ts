@@ -1,12 +1,13 @@
 // Remembers the latest lookups that have found a row, and selects those whose row may be outdated.
-// While no key of the table is in two tasks, a lookup costs only an entry in a ring.
+// While no key of the table is in two tasks, only the first lookups after each write are
+// remembered, so the others cost nothing.
 import { getOrCreate } from '../../../../base/maps.ts'
 import { idEncoderOf } from '../binary-serde.ts'
 import { detachString } from '../state/state-store.ts'
 import type { SourceNode } from '../topology.ts'
 import { type KeyPlaces, MAX_PLACES } from './key-places.ts'
 
-/** A task can look up a key this many lookups before another task reads its newer row. */
+/** The size of the ring. A task can look up a key before another task has read its newer row. */
 const MAX_USES = 1024
 /** The most keys whose lookups wait for their confirmation. */
 const MAX_SUSPECT_KEYS = 1000
@@ -68,6 +69,7 @@ export class RowUses {
   }
 
   add(key: unknown, partition: number, time: number, rowTime: number): void {
+    if (this.#count - this.#reviewedCount >= MAX_USES && this.#splitKeys.size === 0) return
     const at = this.#count++ % MAX_USES
     const isObject = typeof key === 'object'
     this.#keys[at] = isObject ? this.#idOf(key) : key
