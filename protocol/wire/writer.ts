@@ -4,7 +4,7 @@
 import { pushAll } from '../../base/arrays.ts'
 import { assert } from '../../base/assert.ts'
 import { isBytes } from '../../base/built-in-types.ts'
-import { type Binary, putBinary } from '../records/binary.ts'
+import { asBuffer, MAX_LOOPED_COPY, type Binary, putBinary } from '../records/binary.ts'
 import { EncodedItems, type Part, type RecordParts } from './part.ts'
 import { MAX_STRING_BYTES } from './reader.ts'
 
@@ -216,6 +216,14 @@ export class Writer {
   raw(value: Binary): void {
     this.room(value.length)
     this.position = putBinary(this.buffer, this.position, value)
+  }
+
+  rawRange(bytes: Uint8Array, start: number, length: number): void {
+    this.room(length)
+    const { buffer, position } = this
+    if (length > MAX_LOOPED_COPY) asBuffer(bytes).copy(buffer, position, start, start + length)
+    else for (let i = 0; i < length; i++) buffer[position + i] = bytes[start + i]!
+    this.position += length
   }
 
   /**

@@ -4,6 +4,7 @@ import { ownValue } from '../../../base/own-value.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { Binary } from '../../../protocol/records/binary.ts'
 import type { Writer } from '../../../protocol/wire/writer.ts'
+import { RecordView } from '../../client/records/record-view.ts'
 import type { ShownRecord } from '../shared/record-reader.ts'
 
 /** A string is a binary string, so it suits only ASCII text. */
@@ -71,6 +72,11 @@ export function writeRecord(
   topic: string,
 ): void {
   for (const piece of pieces) {
+    // Creating a Buffer for a stored value costs more than copying its bytes.
+    if (piece === valueOf && record.decoded === undefined && record instanceof RecordView) {
+      out.rawRange(record.bytes, record.valueStart, Math.max(0, record.valueLength))
+      continue
+    }
     const part = piece(record, topic)
     if (part !== null) out.raw(part)
   }

@@ -329,10 +329,10 @@ export class Fetcher {
   /** Like `take` for one partition, in a time that does not depend on the number of the others. */
   takeOf(partition: TopicPartition, room: PollBudget): PolledPartition | undefined {
     const state = this.#stateOf(partition)
-    return hasBuffered(state) ? this.#poll(state, room) : undefined
+    return hasBuffered(state) ? this.#poll(state, room, true) : undefined
   }
 
-  #poll(state: PartitionState, room: PollBudget): PolledPartition | undefined {
+  #poll(state: PartitionState, room: PollBudget, isAlone = false): PolledPartition | undefined {
     const { topic, partition, leader, hasJumped, readableEnd } = state
     const fromOffset = state.place!.offset
     const records: ConsumedRecord[] = []
@@ -343,9 +343,19 @@ export class Fetcher {
     if (nextOffset === fromOffset && !hasJumped) return undefined
     state.hasJumped = false
     // The next step continues this response, so that the order does not depend on its limits.
-    if (room.isStepwise !== true || state.buffered[0] !== response) this.#moveToBack(state)
-    const offsets = { fromOffset, nextOffset, highWatermark, readableEnd }
-    return { topic, topicId: leader!.topicId, partition, records, ...offsets }
+    const takesTurns = room.isStepwise !== true && !isAlone
+    if (takesTurns || state.buffered[0] !== response) this.#moveToBack(state)
+    const { topicId } = leader!
+    return {
+      topic,
+      topicId,
+      partition,
+      records,
+      fromOffset,
+      nextOffset,
+      highWatermark,
+      readableEnd,
+    }
   }
 
   #takeFromPartition(state: PartitionState, room: PollBudget, records: ConsumedRecord[]): void {

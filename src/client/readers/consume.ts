@@ -247,6 +247,7 @@ class TopicReader {
     const budget = { records: Math.min(share, maxRecords), bytes, isEmpty: true, asViews }
     const name = (partition: number) => ({ topic, partition })
     let records: ConsumedRecord[] = []
+    let unpaused = [...merge.awaited]
     try {
       while (merge.awaited.size > 0) {
         if (signal?.aborted === true) return
@@ -255,15 +256,16 @@ class TopicReader {
         for (const partition of merge.awaited) {
           const polled = fetcher.takeOf(name(partition), { ...budget })
           // Retention can move the position to the end without a poll result.
-          const position = fetcher.offsetAndEpochOf(name(partition))?.offset ?? -1
-          merge.add(partition, polled?.records ?? [], position >= endOf(partition))
-          fetcher.pause(name(partition), !merge.awaited.has(partition))
+          const position = polled?.nextOffset ?? fetcher.offsetAndEpochOf(name(partition))?.offset
+          merge.add(partition, polled?.records ?? [], (position ?? -1) >= endOf(partition))
           hasMoved ||= polled !== undefined
         }
         hasMoved ||= merge.awaited.size === 0
         pushAll(records, merge.take())
-        for (const partition of merge.awaited) fetcher.pause(name(partition), false)
         if (hasMoved && merge.awaited.size > 0 && records.length < maxRecords) continue
+        for (const partition of unpaused) fetcher.pause(name(partition), true)
+        unpaused = [...merge.awaited]
+        for (const partition of unpaused) fetcher.pause(name(partition), false)
         const isStalled = !hasMoved && records.length === 0
         if (records.length > 0) yield records
         records = []
