@@ -31,7 +31,9 @@ async function waitFor({ clock }: BrokerHarness, isTrue: () => boolean) {
 test('says how to exit if the broker delays the stop', async () => {
   expect(await stopReader(20_000)).toMatchObject({
     code: 0,
-    error: 'Still stopping. Press Ctrl-C again to exit at once.\n',
+    error:
+      'Still stopping. Press Ctrl-C again to exit at once.\n' +
+      'samsa: No response from 127.0.0.1:9092 for 5 s; still waiting\n',
   })
 })
 
