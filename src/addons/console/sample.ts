@@ -13,7 +13,8 @@ export async function generateSample(
   if (value === undefined)
     throw new ConsoleError('A sample needs a schema. Select one as the value format.', 400)
   const key = await typeOf(session, encoders.key, `${topic}-key`)
-  const { recordGenerator, GenerationError } = await import('../registry/generator/index.ts')
+  const { recordGenerator, textsOf, GenerationError } =
+    await import('../registry/generator/index.ts')
   const { random, clock } = session.options
   try {
     const generate = recordGenerator({
@@ -24,7 +25,7 @@ export async function generateSample(
         `Type the ${part} yourself, or use 'samsa produce' with --generate and ` +
         `${part === 'key' ? '--set-key' : '--set'} ${path}=VALUE.`,
     })
-    return generate(0, clock.now())
+    return textsOf(generate(0, clock.now()))
   } catch (error) {
     throw error instanceof GenerationError ? new ConsoleError(error.message, 400) : error
   }

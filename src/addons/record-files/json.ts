@@ -4,6 +4,16 @@ import { MAX_STORED_NESTING, TOO_DEEP_TO_STORE } from '../../../base/json-nestin
 import { formatErrorAt, MAX_RECORD_CHARACTERS } from './fields.ts'
 import { innerArrayAdvice } from './inner-array.ts'
 
+const NEWLINE = 0x0a
+const RETURN = 0x0d
+const QUOTE = 0x22
+const COMMA = 0x2c
+const OPEN_ARRAY = 0x5b
+const BACKSLASH = 0x5c
+const CLOSE_ARRAY = 0x5d
+const OPEN_OBJECT = 0x7b
+const CLOSE_OBJECT = 0x7d
+
 interface JsonText {
   readonly text: string
   /** The line on which the value starts. */
@@ -30,6 +40,7 @@ export class JsonValues {
   #text = ''
   #line = 1
   #firstLine = 1
+  /** The last character of the earlier chunks. */
   #previous = ''
 
   constructor(isArray: boolean, maxCharacters = MAX_RECORD_CHARACTERS) {
@@ -54,17 +65,17 @@ export class JsonValues {
 
   *push(piece: string, isLast: boolean): Generator<JsonText> {
     let from = 0
-    for (let at = 0; at < piece.length; at++) {
-      const char = piece[at]!
-      if (this.#state === 'word' && this.#endsWord(char))
-        yield this.#finishValue(piece.slice(from, at))
-      if (!this.#isInValue()) {
+    for (let at = 0; at < piece.length;) {
+      if (this.#isInValue()) {
+        at = this.#state === 'word' ? this.#readWord(piece, at) : this.#readDelimited(piece, at)
+        if (!this.#isInValue()) yield this.#finishValue(piece.slice(from, at))
+      } else {
         from = at
-        this.#readBetweenValues(char)
-      } else if (this.#endsValue(char)) yield this.#finishValue(piece.slice(from, at + 1))
-      if (char === '\r' || (char === '\n' && this.#previous !== '\r')) this.#line++
-      this.#previous = char
+        this.#readBetweenValues(piece[at]!)
+        this.#countLine(piece, at++)
+      }
     }
+    this.#previous = piece.at(-1) ?? this.#previous
     if (!this.#isInValue()) return
     this.#text += piece.slice(from)
     if (isLast) yield this.#finishValue('')
@@ -90,29 +101,46 @@ export class JsonValues {
     }
   }
 
-  #endsWord(char: string): boolean {
-    return char === '\n' || char === '\r' || (this.#isArray && (char === ',' || char === ']'))
+  #countLine(piece: string, at: number): void {
+    const char = piece[at]
+    if (char === '\r' || (char === '\n' && (piece[at - 1] ?? this.#previous) !== '\r')) this.#line++
   }
 
-  /** Consumes one character and returns whether it ends the current value. */
-  #endsValue(char: string): boolean {
-    if (this.#state === 'escape') this.#state = 'string'
-    else if (this.#state === 'string') {
-      if (char === '\\') this.#state = 'escape'
-      else if (char === '"') this.#state = 'brackets'
-      // A JSON string cannot contain a line break. End the invalid value here, so that it does not
-      // swallow the following values.
-      return char === '\n' || char === '\r' || (this.#state === 'brackets' && this.#depth === 0)
-    } else if (this.#state === 'brackets') {
-      if (char === '"') this.#state = 'string'
-      else if (char === ',') this.#commas++
-      else if (char === '{' || char === '[') {
-        if (++this.#depth > MAX_STORED_NESTING) {
-          throw formatErrorAt(this.#firstLine, TOO_DEEP_TO_STORE)
-        }
-      } else if (char === '}' || char === ']') return (this.#depth -= 1) === 0
+  /** Reads to the end of the word or of the piece, and returns that position. */
+  #readWord(piece: string, at: number): number {
+    for (; at < piece.length; at++) {
+      const code = piece.charCodeAt(at)
+      const endsElement = this.#isArray && (code === COMMA || code === CLOSE_ARRAY)
+      if (code !== NEWLINE && code !== RETURN && !endsElement) continue
+      this.#state = 'between'
+      break
     }
-    return false
+    return at
+  }
+
+  /** Like `#readWord`, for a string, an object or an array. */
+  #readDelimited(piece: string, at: number): number {
+    let state = this.#state
+    for (; at < piece.length && state !== 'between'; at++) {
+      const code = piece.charCodeAt(at)
+      const isLineEnd = code === NEWLINE || code === RETURN
+      if (isLineEnd) this.#countLine(piece, at)
+      if (state === 'string') {
+        // A JSON string cannot contain a line break. End the invalid value here, so that it does
+        // not swallow the following values.
+        if (isLineEnd) state = 'between'
+        else if (code === BACKSLASH) state = 'escape'
+        else if (code === QUOTE) state = this.#depth === 0 ? 'between' : 'brackets'
+      } else if (state === 'escape' || code === QUOTE) state = 'string'
+      else if (code === COMMA) this.#commas++
+      else if (code === OPEN_OBJECT || code === OPEN_ARRAY) {
+        if (++this.#depth > MAX_STORED_NESTING)
+          throw formatErrorAt(this.#firstLine, TOO_DEEP_TO_STORE)
+      } else if ((code === CLOSE_OBJECT || code === CLOSE_ARRAY) && --this.#depth === 0)
+        state = 'between'
+    }
+    this.#state = state
+    return at
   }
 
   #finishValue(rest: string): JsonText {

@@ -35,6 +35,7 @@ export async function recordLines(
 ): Promise<string[]> {
   const lines: string[] = []
   const out = new Writer(SLAB_BYTES)
+  const subjects = { key: `${topic}-key`, value: `${topic}-value` }
   for (const record of records) {
     const { partition, timestamp, key, value } = record
     let { headers } = record
@@ -48,7 +49,7 @@ export async function recordLines(
       const header = schemaHeader(headers, part)
       const id = schemaKeyOf(bytes, header)
       if (id !== undefined)
-        decoded[part] = await schemas?.decode(`${topic}-${part}`, bytes, header, part === 'key')
+        decoded[part] = await schemas?.decode(subjects[part], bytes, header, part === 'key')
       const mayBeLong = bytes.length === LONG_BYTES && !header && !hasSubject[part]
       if (decoded[part] && mayBeLong && (await hasLongs(part))) decoded[part] = undefined
       if (decoded[part] !== undefined) {

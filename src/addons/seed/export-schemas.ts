@@ -1,7 +1,9 @@
 // Collects the subjects that an export needs, and decodes records with them. Versions are numbered
 // from 1 without gaps, as they are after seeding.
+import { getOrCreate } from '../../../base/maps.ts'
 import type { Schema } from '../registry/formats/format.ts'
 import type {
+  RegisteredSchema,
   RegistryClient,
   RegistryError,
   SchemaRecords,
@@ -11,9 +13,15 @@ import { DEFAULT_LEVEL, type Formats, incompatibilityOf } from './compatibility.
 import type { ExportedFiles } from './export-files.ts'
 import type { SchemaSelector } from '../registry/serde/schema-choice.ts'
 import { withoutContext } from '../registry/serde/contexts.ts'
-import { prefixLength, schemaKeyOf } from '../registry/serde/wire.ts'
+import { prefixLength, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
 
 const EXTENSIONS = { AVRO: '.avsc', PROTOBUF: '.proto', JSON: '.json' } as const
+
+interface UsedSchema {
+  readonly registered: RegisteredSchema
+  /** Set once the schema has decoded a record. Null if no subject has the schema. */
+  selector?: SchemaSelector | null
+}
 
 export class SchemaExport {
   readonly #registry: RegistryClient
@@ -23,10 +31,8 @@ export class SchemaExport {
   /** The subjects that are not deleted. */
   #liveSubjects: ReadonlySet<string> = new Set()
   readonly #subjects = new Map<string, readonly SubjectVersion[]>()
-  /** The subject and version for each pair of schema ID and preferred subject. */
-  readonly #selectors = new Map<string, SchemaSelector | undefined>()
-  /** The pairs of schema ID and subject that the registry does not know. */
-  readonly #unknownIds = new Set<string>()
+  /** The schemas of the records, by their topic's subject. Null if the registry has none. */
+  readonly #used = new Map<string, Map<SchemaKey, UsedSchema | null>>()
   /** The seed's version for each pair of source version and subject. */
   readonly #seedVersions = new Map<string, number>()
   /** The highest version in the seed that a record or a reference uses, for each subject. */
@@ -72,22 +78,26 @@ export class SchemaExport {
     isKey = false,
   ): Promise<{ readonly json: string; readonly schema: object } | undefined> {
     const key = schemaKeyOf(bytes, header)!
-    if (this.#unknownIds.has(`${key} ${subject}`)) return undefined
+    const ofSubject = getOrCreate(this.#used, subject, () => new Map())
+    let used = ofSubject.get(key)
+    if (used === null) return undefined
     const { InvalidRecord, InvalidSchema, RegistryError } = this.#formats
     try {
-      const registered = await this.#registry.schema(key, subject)
-      const decoded = this.#records.decodeChecked(registered, bytes, header, isKey)
+      if (used === undefined)
+        ofSubject.set(key, (used = { registered: await this.#registry.schema(key, subject) }))
+      const decoded = this.#records.decodeChecked(used.registered, bytes, header, isKey)
       const { id, type, name, json, isFaithful } = decoded
-      const selector = await this.#selectorOf(id, subject)
-      if (selector === undefined) return undefined
+      if (used.selector === undefined) used.selector = await this.#selectorOf(id, subject)
+      const { selector } = used
+      if (selector === null) return undefined
       const message = type === 'PROTOBUF' ? name : undefined
       // Seeding compares a key's new ID with this one, to see whether the key has the same hash.
       const keyId = isKey && header === undefined ? id : undefined
-      if (isFaithful) return { json, schema: { ...selector, message, id: keyId } }
+      const schema = { subject: selector.subject, version: selector.version, message, id: keyId }
+      if (isFaithful) return { json, schema }
       return stillEncoded(bytes, header, { ...selector, id: keyId })
     } catch (error) {
-      if (error instanceof RegistryError && error.status === 404)
-        this.#unknownIds.add(`${key} ${subject}`)
+      if (error instanceof RegistryError && error.status === 404) ofSubject.set(key, null)
       else if (error instanceof InvalidRecord) return this.#invalid(subject, bytes, header, isKey)
       else if (!(error instanceof InvalidSchema)) throw error
       return undefined
@@ -173,17 +183,15 @@ export class SchemaExport {
     return versions
   }
 
-  async #selectorOf(id: number, preferred: string): Promise<SchemaSelector | undefined> {
-    const key = `${id} ${preferred}`
-    if (this.#selectors.has(key)) return this.#selectors.get(key)
+  async #selectorOf(id: number, preferred: string): Promise<SchemaSelector | null> {
     const candidates = await this.#registry.subjectsOf(id, preferred)
     const subject =
       candidates.find((each) => withoutContext(each) === preferred) ?? candidates.toSorted()[0]
     const versions = subject === undefined ? [] : await this.#include(subject)
     const version = versions.findIndex((each) => each.id === id) + 1
-    if (version > 0) this.#use(subject!, version)
-    this.#selectors.set(key, version === 0 ? undefined : { subject: subject!, version })
-    return this.#selectors.get(key)
+    if (version === 0) return null
+    this.#use(subject!, version)
+    return { subject: subject!, version }
   }
 
   /**

@@ -1,8 +1,9 @@
 // Reads an item under `records` in seed.yaml that generates records from the topic's schemas.
 import { ImportFormatError } from '../record-files/fields.ts'
-import type { FileRecord } from '../record-files/file-record.ts'
+import { type FileRecord, NO_HEADERS } from '../record-files/file-record.ts'
 import { type RecordTime, recordTimeIn } from '../record-files/record-time.ts'
 import { TopicKeys } from '../record-files/topic-keys.ts'
+import type { GeneratedRecord } from '../registry/generator/index.ts'
 import type { Formats } from './compatibility.ts'
 import type { Field } from './field.ts'
 import type { Encoder } from './schema-catalog.ts'
@@ -12,7 +13,7 @@ export interface GeneratedSource {
   readonly count: number
   /** Text that changes if the options, the schemas or the generator do, but not with the time. */
   readonly identity: string
-  /** Relative times count from `nowMs`. Throws StartFailure. */
+  /** The value is already encoded. Relative times count from `nowMs`. Throws StartFailure. */
   record(index: number, nowMs: number): FileRecord
 }
 
@@ -69,7 +70,7 @@ export async function readGenerated(item: Field, options: SourceOptions): Promis
   if (!(rate > 0)) fields.rate!.fail('Expected the records per second, such as 100 or 0.5.')
   const offsetOf = (index: number) => Math.round((index * 1000) / rate)
   const start = startOf(fields.startTime) ?? { timestamp: -offsetOf(count - 1), isRelative: true }
-  const { recordGenerator, GenerationError } = await formats.loadGenerator()
+  const { recordGenerator, textsOf, GenerationError } = await formats.loadGenerator()
   const checked = <Result>(run: () => Result): Result => {
     try {
       return run()
@@ -86,7 +87,7 @@ export async function readGenerated(item: Field, options: SourceOptions): Promis
   const keys = new Map(keysFrom.map(([path, topic]) => [path, keysOf(topic, options)]))
   const generate = checked(() =>
     recordGenerator({
-      value: { ...partOf(valueSchema, fields.set), keys },
+      value: { ...partOf(valueSchema, fields.set), keys, encode: valueSchema.encodeParsed },
       warn: options.warn,
       key: keySchema && partOf(keySchema, fields.setKey),
       keyField: fields.keyField?.text(),
@@ -96,7 +97,7 @@ export async function readGenerated(item: Field, options: SourceOptions): Promis
     }),
   )
   const samples = Array.from({ length: Math.min(count, IDENTITY_RECORDS) }, (_, index) =>
-    checked(() => generate(index, IDENTITY_TIME_MS)),
+    textsOf(checked(() => generate(index, IDENTITY_TIME_MS))),
   )
   const schemas = [keySchema, valueSchema].map((each) => each?.schema.parsed.canonical)
   const sources = keysFrom.map(([, topic]) => options.earlierTopics.get(topic.text())!.hash)
@@ -104,15 +105,15 @@ export async function readGenerated(item: Field, options: SourceOptions): Promis
     count,
     identity: JSON.stringify([item.json(), schemas, samples, ...sources]),
     record(index, nowMs) {
-      const time = { ...start, timestamp: start.timestamp + offsetOf(index) }
+      const timestamp = start.timestamp + offsetOf(index)
+      const { isRelative } = start
       // Fractions of a second vary in their encoded size, and nodes that load the seed at slightly
       // different times have to agree on the batches.
-      const timeMs = time.timestamp + (time.isRelative ? nowMs - (nowMs % 1000) : 0)
+      const timeMs = timestamp + (isRelative ? nowMs - (nowMs % 1000) : 0)
       if (!(timeMs >= 0 && timeMs <= MAX_TIME_MS))
         item.fail('The times must be in the years 1970 to 9999. Correct startTime or rate.')
-      const { key, value } = checked(() => generate(index, timeMs))
-      const parts = { key: fieldOf(key), value: fieldOf(value) }
-      return { ...time, ...parts, line: 0, isText: false, headers: [], partition: null }
+      const generated = checked(() => generate(index, timeMs))
+      return fileRecordOf(generated, timestamp, isRelative)
     },
   }
 }
@@ -126,6 +127,17 @@ function keysOf(field: Field, { formats, earlierTopics }: SourceOptions): string
   for (const { key, value, keySchema } of records)
     keys.add(key, value === null, keySchema && formats.framedJson(keySchema.parsed, key!))
   return keys.sorted()
+}
+
+function fileRecordOf(
+  generated: GeneratedRecord,
+  timestamp: number,
+  isRelative: boolean,
+): FileRecord {
+  const key = fieldOf(generated.key)
+  const value = { bytes: generated.encodedValue, json: undefined, isDecoded: false }
+  const headers = NO_HEADERS
+  return { line: 0, isText: false, key, value, headers, partition: null, timestamp, isRelative }
 }
 
 function fieldOf(text: string | null): FileRecord['key'] {

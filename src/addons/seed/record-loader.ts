@@ -150,7 +150,10 @@ export class RecordLoader {
         if (rules.isCompacted && entry.key.bytes === null)
           item.fail('The topic is compacted, so its records need keys. Add keyField: FIELD.')
         const isNew = first + index === records.length
-        return isNew ? this.#recordOf(entry, rules) : this.#encodeRecord(entry, rules)
+        const { schema } = rules.valueSchema!
+        return isNew
+          ? this.#recordOf(entry, rules, schema)
+          : this.#encodeRecord(entry, rules, schema)
       } catch (error) {
         if (!(error instanceof ImportFormatError)) throw error
         return item.fail(error.withoutLine)
@@ -215,7 +218,7 @@ export class RecordLoader {
     this.#options.signal?.throwIfAborted()
   }
 
-  /** `ownSchema` is the schema of the Avro file, if the value is stored as the file has it. */
+  /** `ownSchema` is the schema of a value that the generator or an Avro file has encoded. */
   #recordOf(entry: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
     if (++this.#count > MAX_SEED_RECORDS) {
       const limit = `The seed exceeds the limit of ${MAX_SEED_RECORDS} records.`
@@ -237,7 +240,8 @@ export class RecordLoader {
     const { key, value, headers, partition, timestamp, isRelative } = entry
     const keyEncoder = this.#encoderOf(entry, 'key', rules.keySchema)
     const valueEncoder = this.#encoderOf(entry, 'value', rules.valueSchema)
-    const stored = ownSchema && Buffer.concat([idPrefix(0), entry.avro!.bytes])
+    const stored =
+      ownSchema && (entry.avro ? Buffer.concat([idPrefix(0), entry.avro.bytes]) : value.bytes!)
     const encodedKey = keyEncoder && encode(entry, 'key', keyEncoder)
     const encodedValue = stored ?? (valueEncoder && encode(entry, 'value', valueEncoder))
     const record = {

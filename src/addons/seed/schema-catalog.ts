@@ -18,6 +18,7 @@ export interface Encoder extends ContentWriter {
   /** Versions count from 1 in the order of seed.yaml. */
   readonly selector: SchemaSelector
   readonly schema: SeedSchema
+  readonly encodeParsed: (value: unknown) => Buffer
   /** Returns the types of the schema's top-level fields. */
   readonly columnTypes: () => ReadonlyMap<string, ColumnType>
 }
@@ -102,12 +103,12 @@ export class SchemaCatalog {
     const schema = this.#find(selector, fail)
     const { framedEncoder, readJson } = this.#formats!
     const registered = { id: 0, schema: schema.parsed }
-    const encodeJson = this.#parseOrFail(fail, () =>
+    const encodeParsed = this.#parseOrFail(fail, () =>
       framedEncoder(registered, selector.message, {}),
     )
-    const encode = (json: string): Buffer => encodeJson(readJson(json))
+    const encode = (json: string): Buffer => encodeParsed(readJson(json))
     const columnTypes = () => columnTypesOf(this.#formats!, schema.parsed, selector.message)
-    this.#encoders.set(key, { selector, schema, registered, encode, columnTypes })
+    this.#encoders.set(key, { selector, schema, registered, encode, encodeParsed, columnTypes })
     return this.#encoders.get(key)!
   }
 

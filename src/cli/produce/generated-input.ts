@@ -87,8 +87,9 @@ async function encodingGenerator(
 ) {
   const formats = await import('../../addons/registry/bundled-formats.ts')
   const { recordGenerator } = await formats.loadGenerator()
+  const { recordType, encodeParsed } = writers.value!
   const generate = recordGenerator({
-    value: { type: writers.value!.recordType(), fixed: fixed.value, keys },
+    value: { type: recordType(), fixed: fixed.value, keys, encode: encodeParsed },
     key: writers.key && { type: writers.key.recordType(), fixed: fixed.key },
     keyField,
     randomSeed,
@@ -97,11 +98,11 @@ async function encodingGenerator(
       `Give it a value with ${part === 'key' ? '--set-key' : '--set'} ${shellWord(path)}=VALUE.`,
   })
   return (index: number, timestamp: number) => {
-    const { key, value } = generate(index, timestamp)
+    const { key, encodedValue } = generate(index, timestamp)
     return {
       timestamp,
       key: key === null ? null : (writers.key?.encode(key) ?? Buffer.from(key)),
-      value: writers.value!.encode(value),
+      value: encodedValue,
     }
   }
 }

@@ -36,8 +36,15 @@ export function encodedLine(
   return preparing === undefined ? encode() : () => preparing.then(encode)
 }
 
+/** Returns enough of the content to choose its schema. */
 function contentOf(bytes: Uint8Array | null): Content {
-  return { json: bytes === null ? undefined : JSON.stringify(asBuffer(bytes).toString()) }
+  if (bytes === null) return { json: undefined }
+  // Only a text that may start with a schema ID affects the choice of its schema.
+  return bytes[0] === 0 ? textOf(bytes) : { json: '""' }
+}
+
+function textOf(bytes: Uint8Array): Content {
+  return { json: JSON.stringify(asBuffer(bytes).toString()) }
 }
 
 function withEncodedParts(
@@ -60,8 +67,7 @@ function withEncodedParts(
     }
     try {
       const ofJson = encodedJson(text, part, encoder, readsJson)
-      encoded[part] =
-        ofJson === undefined ? encoder.encodePart(part, contents[part], true)! : ofJson
+      encoded[part] = ofJson === undefined ? encoder.encodePart(part, textOf(bytes), true)! : ofJson
     } catch (error) {
       if (!(error instanceof EncodingError)) throw error
       return lineError(error, line.key, separator)

@@ -149,7 +149,7 @@ export async function registryConnector(
   }
 }
 
-export interface SchemaWriter extends Pick<RecordCodec, 'encode'> {
+export interface SchemaWriter extends Pick<RecordCodec, 'encode' | 'encodeParsed'> {
   readonly recordType: () => RecordType
   /** Returns the types of the schema's fields. Undefined for a Protobuf descriptor file. */
   readonly columnTypes?: (() => ReadonlyMap<string, ColumnType>) | undefined

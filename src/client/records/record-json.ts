@@ -118,18 +118,23 @@ function writeNumber(out: Writer, prefix: string, value: number | undefined): vo
 
 function writeString(out: Writer, text: string): void {
   // Most names need neither escapes nor encoding.
-  if (!/^[\w.-]*$/.test(text)) return out.raw(Buffer.from(JSON.stringify(text)))
+  if (!/^[\w.-]*$/.test(text)) return writeText(out, JSON.stringify(text))
   out.raw('"')
   out.raw(text)
   out.raw('"')
 }
 
 function writeSchema(out: Writer, prefix: string, field: DecodedField | undefined): void {
-  if (field?.schema !== undefined) out.raw(Buffer.from(prefix + JSON.stringify(field.schema)))
+  if (field?.schema !== undefined) writeText(out, prefix + JSON.stringify(field.schema))
+}
+
+function writeText(out: Writer, text: string): void {
+  out.room(Buffer.byteLength(text))
+  out.position += out.buffer.write(text, out.position)
 }
 
 function writeField(out: Writer, bytes: Uint8Array | null, decoded?: DecodedField): void {
-  if (decoded !== undefined) return out.raw(Buffer.from(decoded.json))
+  if (decoded !== undefined) return writeText(out, decoded.json)
   if (bytes === null) return out.raw('null')
   const shown = isAscii(bytes) ? '' : jsonBytes(bytes)
   if (typeof shown === 'string') writeEscaped(out, bytes)
@@ -396,6 +401,7 @@ function parseField(
 
 /** Turns the numbers and booleans among the header values into strings, with all their digits. */
 function withScalarsAsText(text: string, headers: unknown): unknown {
+  if (headers === undefined) return headers
   const values = isObject(headers)
     ? Object.values(headers)
     : [headers].flat().map((pair: unknown) => (Array.isArray(pair) ? pair[1] : undefined))

@@ -5,9 +5,20 @@ import { MAX_NESTING, quoted } from './errors.ts'
 export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject
 export type JsonObject = Map<string, Json>
 
+const TAB = 0x09
+const NEWLINE = 0x0a
+const RETURN = 0x0d
 const SPACE = 0x20
 const QUOTE = 0x22
+const COMMA = 0x2c
+const SLASH = 0x2f
+const COLON = 0x3a
+const OPEN_ARRAY = 0x5b
 const BACKSLASH = 0x5c
+const CLOSE_ARRAY = 0x5d
+const OPEN_OBJECT = 0x7b
+const CLOSE_OBJECT = 0x7d
+const END = -1
 
 export class JsonNumber {
   readonly text: string
@@ -28,7 +39,7 @@ export class JsonNumber {
 export function parseJson(text: string, { hasComments = false } = {}): Json {
   const parser = new Parser(text, hasComments)
   const value = parser.value(0)
-  if (parser.next() !== undefined) parser.fail('the end of the text')
+  if (parser.next() !== END) parser.fail('the end of the text')
   return value
 }
 
@@ -39,33 +50,107 @@ export interface JsonTextOptions {
 
 /** Serializes a value without whitespace. */
 export function jsonText(value: Json, options: JsonTextOptions = {}): string {
-  if (typeof value === 'string') return stringText(value)
-  if (typeof value !== 'object' || value === null) return String(value)
-  if (value instanceof JsonNumber) return options.number?.(value) ?? value.text
-  let text = ''
-  if (Array.isArray(value)) {
-    for (const item of value) text += (text === '' ? '[' : ',') + jsonText(item, options)
-    return text === '' ? '[]' : `${text}]`
+  const printer = new Printer(options)
+  printer.value(value)
+  return printer.finish()
+}
+
+const INITIAL_BYTES = 1024
+const MAX_SPARE_BYTES = 64 * 1024
+/** JSON.stringify is slow to call, but faster than a loop for a longer string. */
+const MAX_COPIED_CHARACTERS = 64
+/** The buffer of the last finished printer, which the next one takes. */
+let spareBuffer: Buffer | undefined
+
+/**
+ * Collects the text as bytes. A concatenated string would keep all its pieces until it is read, and
+ * the garbage collector would copy each of them.
+ */
+class Printer {
+  readonly #options: JsonTextOptions
+  #bytes = spareBuffer ?? Buffer.allocUnsafeSlow(INITIAL_BYTES)
+  #at = 0
+
+  constructor(options: JsonTextOptions) {
+    this.#options = options
+    spareBuffer = undefined
   }
-  const members = options.isSorted === true ? [...value].sort(byName) : value
-  for (const [name, member] of members)
-    text += `${text === '' ? '{' : ','}${stringText(name)}:${jsonText(member, options)}`
-  return text === '' ? '{}' : `${text}}`
+
+  value(value: Json): void {
+    if (typeof value === 'string') this.#string(value)
+    else if (typeof value !== 'object' || value === null) this.#ascii(String(value))
+    else if (value instanceof JsonNumber) this.#ascii(this.#options.number?.(value) ?? value.text)
+    else if (Array.isArray(value)) this.#array(value)
+    else this.#object(this.#options.isSorted ? new Map([...value].sort(byName)) : value)
+  }
+
+  finish(): string {
+    if (this.#bytes.length <= MAX_SPARE_BYTES) spareBuffer = this.#bytes
+    return this.#bytes.toString(undefined, 0, this.#at)
+  }
+
+  #array(items: readonly Json[]): void {
+    this.#byte(OPEN_ARRAY)
+    for (let i = 0; i < items.length; i++) {
+      if (i > 0) this.#byte(COMMA)
+      this.value(items[i]!)
+    }
+    this.#byte(CLOSE_ARRAY)
+  }
+
+  #object(members: JsonObject): void {
+    this.#byte(OPEN_OBJECT)
+    const start = this.#at
+    for (const [name, member] of members) {
+      if (this.#at > start) this.#byte(COMMA)
+      this.#string(name)
+      this.#byte(COLON)
+      this.value(member)
+    }
+    this.#byte(CLOSE_OBJECT)
+  }
+
+  #string(text: string): void {
+    const { length } = text
+    if (length > MAX_COPIED_CHARACTERS) return this.#escaped(text)
+    const bytes = this.#reserve(length + 2)
+    let at = this.#at
+    bytes[at++] = QUOTE
+    for (let i = 0; i < length; i++) {
+      const code = text.charCodeAt(i)
+      if (code < SPACE || code === QUOTE || code === BACKSLASH || code >= 0x80)
+        return this.#escaped(text)
+      bytes[at++] = code
+    }
+    bytes[at++] = QUOTE
+    this.#at = at
+  }
+
+  /** JSON.stringify also escapes lone surrogates, which UTF-8 could not hold. */
+  #escaped(text: string): void {
+    const json = JSON.stringify(text)
+    this.#at += this.#reserve(Buffer.byteLength(json)).write(json, this.#at)
+  }
+
+  #ascii(text: string): void {
+    const bytes = this.#reserve(text.length)
+    for (let i = 0; i < text.length; i++) bytes[this.#at++] = text.charCodeAt(i)
+  }
+
+  #byte(code: number): void {
+    this.#reserve(1)[this.#at++] = code
+  }
+
+  #reserve(more: number): Buffer {
+    if (this.#at + more <= this.#bytes.length) return this.#bytes
+    const larger = Buffer.allocUnsafeSlow(2 * (this.#at + more))
+    this.#bytes.copy(larger, 0, 0, this.#at)
+    return (this.#bytes = larger)
+  }
 }
 
 function byName([left]: [string, Json], [right]: [string, Json]): number {
   return left < right ? -1 : 1
-}
-
-/** The same as JSON.stringify, which is slow to call for a short string. */
-function stringText(text: string): string {
-  if (text.length > 64) return JSON.stringify(text)
-  for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at)
-    const canNeedEscape = code < SPACE || code === QUOTE || code === BACKSLASH || code >= 0xd800
-    if (canNeedEscape) return JSON.stringify(text)
-  }
-  return `"${text}"`
 }
 
 /** Describes a value briefly, for an error message about a wrong type. */
@@ -98,12 +183,12 @@ class Parser {
   }
 
   value(depth: number): Json {
-    const char = this.next()
-    if (char === '"') return this.#string()
-    if (char === '{' || char === '[') {
+    const code = this.next()
+    if (code === QUOTE) return this.#string()
+    if (code === OPEN_OBJECT || code === OPEN_ARRAY) {
       if (depth === MAX_NESTING) this.fail(`at most ${MAX_NESTING} levels of nesting`)
       this.#at++
-      return char === '{' ? this.#object(depth + 1) : this.#array(depth + 1)
+      return code === OPEN_OBJECT ? this.#object(depth + 1) : this.#array(depth + 1)
     }
     NUMBER.lastIndex = this.#at
     if (NUMBER.test(this.#text)) {
@@ -112,19 +197,22 @@ class Parser {
       this.#at += digits.length
       return new JsonNumber(digits)
     }
+    const char = this.#text[this.#at]
     const word = char === 't' ? 'true' : char === 'f' ? 'false' : 'null'
     if (!this.#text.startsWith(word, this.#at)) this.fail('a value')
     this.#at += word.length
     return word === 'null' ? null : word === 'true'
   }
 
-  /** Skips whitespace and returns the next character without consuming it. */
-  next(): string | undefined {
-    for (;;) {
-      const char = this.#text[this.#at]
-      if (char === ' ' || char === '\n' || char === '\t' || char === '\r') this.#at++
-      else if (char !== '/' || !this.#hasComments || !this.#skipComment()) return char
+  /** Skips whitespace and returns the next character's code, or END, without consuming it. */
+  next(): number {
+    const text = this.#text
+    while (this.#at < text.length) {
+      const code = text.charCodeAt(this.#at)
+      if (code === SPACE || code === NEWLINE || code === TAB || code === RETURN) this.#at++
+      else if (code !== SLASH || !this.#hasComments || !this.#skipComment()) return code
     }
+    return END
   }
 
   fail(expected: string): never {
@@ -140,31 +228,31 @@ class Parser {
     return true
   }
 
-  #tryConsume(char: string): boolean {
-    if (this.next() !== char) return false
+  #tryConsume(code: number): boolean {
+    if (this.next() !== code) return false
     this.#at++
     return true
   }
 
   #object(depth: number): JsonObject {
     const members: JsonObject = new Map()
-    if (this.#tryConsume('}')) return members
+    if (this.#tryConsume(CLOSE_OBJECT)) return members
     do {
-      if (this.next() !== '"') this.fail('a name in double quotes')
+      if (this.next() !== QUOTE) this.fail('a name in double quotes')
       const name = this.#string()
-      if (!this.#tryConsume(':')) this.fail('":"')
+      if (!this.#tryConsume(COLON)) this.fail('":"')
       members.set(name, this.value(depth))
-    } while (this.#tryConsume(','))
-    if (!this.#tryConsume('}')) this.fail('"," or "}"')
+    } while (this.#tryConsume(COMMA))
+    if (!this.#tryConsume(CLOSE_OBJECT)) this.fail('"," or "}"')
     return members
   }
 
   #array(depth: number): Json[] {
     const items: Json[] = []
-    if (this.#tryConsume(']')) return items
+    if (this.#tryConsume(CLOSE_ARRAY)) return items
     do items.push(this.value(depth))
-    while (this.#tryConsume(','))
-    if (!this.#tryConsume(']')) this.fail('"," or "]"')
+    while (this.#tryConsume(COMMA))
+    if (!this.#tryConsume(CLOSE_ARRAY)) this.fail('"," or "]"')
     return items
   }
 

@@ -27,8 +27,16 @@ export interface PartOptions {
   readonly keys?: ReadonlyMap<string, readonly string[]>
 }
 
+interface ValueOptions extends PartOptions {
+  /**
+   * Encodes a value as the caller sends it, which also validates it (default: without a schema ID).
+   * Throws InvalidRecord.
+   */
+  readonly encode?: (value: Json) => Buffer
+}
+
 export interface GeneratorOptions {
-  readonly value: PartOptions
+  readonly value: ValueOptions
   readonly key?: PartOptions | undefined
   /** The path of the value's field that is copied to the key. */
   readonly keyField?: string | undefined
@@ -43,7 +51,8 @@ export interface GeneratorOptions {
 export interface GeneratedRecord {
   /** JSON if the key has a schema, and otherwise the key's text. */
   readonly key: string | null
-  readonly value: string
+  readonly value: Json
+  readonly encodedValue: Buffer
 }
 
 /** Thrown if no valid record can be generated. The message names the field. */
@@ -66,7 +75,7 @@ export function recordGenerator(
   if (unused !== '') options.warn?.(`The generated records ignore ${unused}.`)
   const keyOf = (value: Json, draw: Draw): string | null => {
     if (keyField === undefined)
-      return keys ? jsonText(keys.sharingFields(keys.generate(draw), value)) : null
+      return keys ? jsonText(keys.sharingFields(keys.generate(draw).value, value)) : null
     const field = fieldAt(value, keyField)
     const text = typeof field === 'string' ? field : jsonText(field)
     if (field === null || keys === undefined) return field === null ? null : text
@@ -79,11 +88,15 @@ export function recordGenerator(
   const noteKey = repeatNotice(options)
   return (index, timeMs) => {
     const draw = new Draw(randomSeed, index, timeMs)
-    const value = values.generate(draw)
+    const { value, encoded } = values.generate(draw)
     const key = keyOf(value, draw)
     if (draw.hasNarrowedKey && key !== null) noteKey(key, index)
-    return { key, value: jsonText(value) }
+    return { key, value, encodedValue: encoded }
   }
+}
+
+export function textsOf({ key, value }: GeneratedRecord): { key: string | null; value: string } {
+  return { key, value: jsonText(value) }
 }
 
 /** Returns a function that warns once if it gets the same key for two different records. */
@@ -109,10 +122,15 @@ class PartGenerator {
   readonly #advice: GeneratorOptions['advice']
   readonly #root: Place
   readonly #generate: (draw: Draw) => Json
-  readonly #validate: (value: Json) => unknown
+  readonly #encode: (value: Json) => Buffer
 
-  constructor(part: Part, options: PartOptions, { keyField, advice }: GeneratorOptions) {
+  constructor(part: Part, options: ValueOptions, { keyField, advice }: GeneratorOptions) {
     const { type } = options
+    const encode =
+      options.encode ??
+      (type.type === 'PROTOBUF'
+        ? messageEncoder(type.model, type.message)
+        : payloadEncoder(type, LOSSLESS))
     const tree = fixedTree(options, part === 'value' ? keyField : undefined, () => this.#draw.side)
     const root = Place.root(part, tree)
     this.#part = part
@@ -121,29 +139,33 @@ class PartGenerator {
     if (type.type === 'PROTOBUF') {
       const generator = new ProtobufGenerator(type.model)
       this.#generate = (draw) => generator.message(type.message, root, draw)
-      this.#validate = messageEncoder(type.model, type.message)
+      this.#encode = encode
     } else if (type.type === 'AVRO') {
       const generator = new AvroGenerator()
       this.unused = unusedHints(type.model.root)
       this.#generate = (draw) => generator.value(type.model.root, root, draw)
-      this.#validate = payloadEncoder(type, LOSSLESS)
+      this.#encode = encode
     } else {
       const generator = new JsonGenerator(type.model)
       this.unused = generator.unused()
       this.#generate = (draw) => generator.generate(root, draw)
-      this.#validate = (value) => generator.validate(value)
+      this.#encode = (value) => {
+        generator.validate(value)
+        return encode(value)
+      }
     }
   }
 
-  generate(draw: Draw): Json {
+  generate(draw: Draw): { value: Json; encoded: Buffer } {
     this.#draw = draw
     let failure: UnmetConstraint | undefined
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       draw.restart()
       try {
         const value = this.#generate(draw)
-        const problem = this.problemWith(value)
-        if (problem === undefined) return value
+        let encoded!: Buffer
+        const problem = problemOf(() => (encoded = this.#encode(value)))
+        if (problem === undefined) return { value, encoded }
         failure ??= new UnmetConstraint(this.#root, problem)
       } catch (error) {
         if (!(error instanceof UnmetConstraint)) throw error
@@ -154,7 +176,7 @@ class PartGenerator {
   }
 
   problemWith(value: Json): string | undefined {
-    return problemOf(() => this.#validate(value))
+    return problemOf(() => this.#encode(value))
   }
 
   /** Gives the key's fields the values of the value's fields with the same names, if valid. */

@@ -27,6 +27,7 @@ export interface RecordCodec {
   decode(bytes: Uint8Array): string
   readonly decodeChecked: CheckingDecoder
   encode(json: string): Buffer
+  readonly encodeParsed: (value: Json) => Buffer
 }
 
 /** Encodes a value after `prefix`, if that is given. Throws InvalidRecord. */
@@ -96,6 +97,7 @@ export function codecOfFile(file: SchemaFile): RecordCodec {
     decode: (bytes) => jsonText(decode(bytes).value),
     decodeChecked: checkingDecoder({ type: type.type, decoder, encoder: () => encode }),
     encode: (json) => encode(readJson(json)),
+    encodeParsed: encode,
   }
 }
 

@@ -38,6 +38,7 @@ export interface RecordWriter {
    * the invalid field, if there is one.
    */
   encode(json: string): Buffer
+  readonly encodeParsed: (value: Json) => Buffer
   /** Like `encode`, for an application's value, which can hold bytes, a bigint or a Date. */
   encodeNative(value: unknown): Buffer
 }
@@ -98,6 +99,7 @@ export class SchemaRecords {
     let encodeNative: ((value: unknown) => Buffer) | undefined
     return {
       encode: (json) => encode(readJson(json)),
+      encodeParsed: encode,
       encodeNative: (value) =>
         (encodeNative ??= framedEncoder(registered, message, this.#options, PLAIN))(value),
     }

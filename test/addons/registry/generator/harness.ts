@@ -1,6 +1,6 @@
 // Generates records from schema text, for the generator's tests.
 import { parseSchema, type SchemaType } from '../../../../src/addons/registry/formats/format.ts'
-import { recordGenerator } from '../../../../src/addons/registry/generator/index.ts'
+import { recordGenerator, textsOf } from '../../../../src/addons/registry/generator/index.ts'
 import { recordTypeOf } from '../../../../src/addons/registry/serde/index.ts'
 
 export const NOW = Date.UTC(2026, 2, 4, 5, 6, 7, 890)
@@ -30,7 +30,7 @@ export function records(type: SchemaType, schema: unknown, options: Options = {}
     randomSeed: seed,
     advice: (_, path) => `Set ${path}.`,
   })
-  return Array.from({ length: count }, (_, index) => generate(first + index, NOW))
+  return Array.from({ length: count }, (_, index) => textsOf(generate(first + index, NOW)))
 }
 
 export function values(type: SchemaType, schema: unknown, options: Options = {}) {
