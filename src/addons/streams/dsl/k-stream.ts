@@ -48,7 +48,8 @@ export interface Repartitioned<K, V> extends SerdeOptions<K, V> {
   readonly partitions?: number
   /**
    * Take none of the numbers in generated names, so that adding this repartition to an existing
-   * application renames none of its stores and topics. Default: false.
+   * application renames none of its stores and topics. After a new key, it therefore does not
+   * replace the automatic repartition of a later join or grouping. Default: false.
    */
   readonly keepNames?: boolean
 }
@@ -249,10 +250,16 @@ export class KStream<K, V> {
 
   /** Repartitions the records by key, through an internal repartition topic. */
   repartition(options: Repartitioned<K, V> = {}): KStream<K, V> {
-    const { graph, name: parent } = this.#stage
-    const name =
-      options.name ?? (options.keepNames ? parent : graph.newName('KSTREAM-REPARTITION-'))
-    return new KStream(this.#addRepartition('repartition', name, options))
+    const { graph, isMisplaced } = this.#stage
+    if (!options.keepNames) {
+      const name = options.name ?? graph.newName('KSTREAM-REPARTITION-')
+      return new KStream(this.#addRepartition('repartition', name, options))
+    }
+    const name = options.name ?? `${graph.namesakeOf(this.#stage)}-kept`
+    const stage = this.#addRepartition('repartition', name, options)
+    graph.inheritName(stage.name, this.#stage)
+    // The automatic repartition after a new key stays, because it has numbers and a topic.
+    return new KStream({ ...stage, isMisplaced })
   }
 
   /**
@@ -425,7 +432,7 @@ export class KStream<K, V> {
     const joiner = requireSynchronous(operator, how.at(-1) as Joiner)
     const from =
       this.#stage.isMisplaced && !isGlobal
-        ? this.#addRepartition('a join with a table', this.#stage.name, {})
+        ? this.#addRepartition('a join with a table', graph.namesakeOf(this.#stage), {})
         : this.#stage
     const name = graph.newName(isLeft || isGlobal ? 'KSTREAM-LEFTJOIN-' : 'KSTREAM-JOIN-')
     let { sources } = from
@@ -484,6 +491,7 @@ export class KStream<K, V> {
       (context) => (record) => handle(record, context),
       [this.#stage.name],
     )
+    if (keepNames) graph.inheritName(name, this.#stage)
     return new KStream({ ...to, name })
   }
 }

@@ -50,6 +50,8 @@ export class Graph {
    * For each repartition topic, the stage that is written to it and the source node that reads it.
    */
   readonly passages = new Map<string, { from: string; source: string; keepsNullKeys: boolean }>()
+  /** For each node with keepNames, the node that had its place before it was added. */
+  readonly #replaced = new Map<string, string>()
   #index = 0
 
   constructor(factories: Factories) {
@@ -67,6 +69,16 @@ export class Graph {
     let number = 1
     while (this.topology.node(`${prefix}-${number}`) !== undefined) number++
     return `${prefix}-${number}`
+  }
+
+  /** Returns the name of the node after which a stage's repartition topic is named. */
+  namesakeOf({ name }: { readonly name: string }): string {
+    return this.#replaced.get(name) ?? name
+  }
+
+  /** Lets the repartition topics after a new node keep the names that they had after `parent`. */
+  inheritName(node: string, parent: { readonly name: string }): void {
+    this.#replaced.set(node, this.namesakeOf(parent))
   }
 
   newStoreName(prefix: string): string {
@@ -154,6 +166,7 @@ export function addRepartition<K, V>(
   const isGenerated = !passage.keepNames && /^KSTREAM.*-\d{10}$/.test(passage.name)
   const sink = isGenerated ? numbered[0]! : `${topic}-sink`
   const source = isGenerated ? numbered[2]! : `${topic}-source`
+  const partitions = passage.partitions ?? null
   const known = graph.passages.get(topic)
   if (known === undefined) {
     const created = { from: stage.name, source, keepsNullKeys: false }
@@ -162,9 +175,10 @@ export function addRepartition<K, V>(
     graph.process({ name: filter, operator: 'stateless' }, withKey(created, stage.isMisplaced), [
       stage.name,
     ])
-    const partitions = passage.partitions ?? null
     addRepartitionNodes({ ...stage, name: filter }, { topic, sink, source, key, value, partitions })
   } else if (known.from !== stage.name) throw nameTaken(topic)
+  if (passage.keepNames && graph.topology.repartitionTopics.get(topic) !== partitions)
+    throw nameTaken(topic)
   const name = known?.source ?? source
   return { ...stage, name, key, value, sources: new Set([name]), isMisplaced: false }
 }

@@ -71,7 +71,7 @@ export function joinStreams<K, V, VO, VR>(
     right: valueSerde(other, joined.otherValue, operator),
   }
   const place = (stage: Stage<K, unknown>, side: keyof Sides<unknown>) => {
-    const topic = joined.name === undefined ? stage.name : `${joined.name}-${side}`
+    const topic = joined.name === undefined ? graph.namesakeOf(stage) : `${joined.name}-${side}`
     return repartitionIfNeeded<K, unknown>({ ...stage, key, value: values[side] }, topic)
   }
   const left = place(one, 'left')
