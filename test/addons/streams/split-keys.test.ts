@@ -433,6 +433,50 @@ describe('a table whose rows two partitioners have written', () => {
     expect([messages, await values('out')]).toEqual([[], ['2']])
   })
 
+  test('continues if the newer row is valid only after the event', async () => {
+    const { send, run, values, messages, partition, now } = await setUpRows('0', '5000')
+    const start = now()
+    const dated = { ...text, timestamp: (_key, value) => start + Number(value) }
+    await send('in', ['1000'])
+    await send('in', ['6000'], { partition })
+    await run((builder) =>
+      builder
+        .stream('in', dated)
+        .join(builder.table('rows', dated), (event, row) => `${event}:${row}`)
+        .to('out', text),
+    )
+    expect([messages, (await values('out')).sort()]).toEqual([[], ['1000:0', '6000:5000']])
+  })
+
+  // Each record is written as key, value, partition and timestamp. A dash is a tombstone.
+  test.each([
+    ['equal timestamps', 'k 1 2 10, k 2 0 10', '1'],
+    ['a move to a lower partition within a millisecond', 'k 1 2 5, k - 2 10, k 2 0 10', '2'],
+    ['a move to a higher partition within a millisecond', 'k 1 0 5, k 2 2 10, k - 0 10', '2'],
+    ['a later timestamp of another key', 'other 0 0 100, k 1 0 10, k 2 1 50', '2'],
+    ['timestamps that go back', 'k 1 0 100, k 2 0 10, k 3 1 50', '2'],
+    ['one partition', 'k 1 0 100, k - 0 100, k 2 0 5', '2'],
+  ])('gives the same global row live and after a load, with %s', async (_, history, row) => {
+    const { send, run, close, cluster, values, now } = await virtualStage({
+      in: 1,
+      rows: 3,
+      out: 1,
+    })
+    const start = now()
+    await run(global)
+    for (const [key, value, partition, ms] of history.split(', ').map((one) => one.split(' '))) {
+      const place = { key, partition: Number(partition), timestamp: start + Number(ms) }
+      await send('rows', [value === '-' ? null : value], place)
+      await cluster.pass(1000)
+    }
+    await send('in', ['live'])
+    await cluster.pass(1000)
+    await close()
+    await send('in', ['loaded'])
+    await run(global)
+    expect(await values('out')).toEqual([row, row])
+  })
+
   test('keeps the order of one partition in a global table, whatever its timestamps', async () => {
     const { send, run, cluster, values, partition, now } = await setUpRows('1', '2')
     await run(global)

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { maxOf } from '../../../../base/arrays.ts'
 import { bytesOf } from '../../../../protocol/records/binary.ts'
 import type { ConsumedRecord } from '../../../client/index.ts'
+import { timestampOf } from '../callback-results.ts'
 import { START_AGAIN, StreamsError } from '../errors.ts'
 import { describeKey } from '../failure-policy.ts'
 import type { Meeting } from '../meetings.ts'
@@ -81,15 +82,22 @@ export class RowEvidence {
   }
 }
 
-/** Returns null if the two rows have the same value, which two clients can encode differently. */
+/**
+ * Returns null if the two rows have the same value, which two clients can encode differently, or if
+ * the table's extractor dates the newer row after the lookup.
+ */
 export function outdatedRowError(
   { by }: Meeting,
   source: SourceNode,
   { used, newer }: Versions,
+  { time }: RowUse,
 ): StreamsError | null {
   try {
     const [one, other] = [used, newer].map(({ value }) => source.value.deserialize(value!))
     if (isDeepStrictEqual(one, other)) return null
+    const key = source.key.deserialize(newer.key!)
+    if (timestampOf(source.timestamp?.(key, other, newer.timestamp) ?? newer.timestamp) >= time)
+      return null
   } catch {
     // An unreadable record is not a row.
     return null

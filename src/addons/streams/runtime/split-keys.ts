@@ -211,7 +211,7 @@ export class SplitKeys {
       const versions = evidence.versions()
       if (versions === null) continue
       await prepare(source, [versions.used, versions.newer], topic)
-      const error = outdatedRowError(meeting, source, versions)
+      const error = outdatedRowError(meeting, source, versions, evidence.use)
       if (error === null) continue
       await persist(() => planner.refresh())
       throw error
