@@ -12,6 +12,7 @@ import { parseOptions, USAGE, UsageError, type Options } from './options.ts'
 import { publishedWorkloads } from './published.ts'
 import { PUBLISHED_RESULTS, writeReport } from './report/report.ts'
 import { readResults, type Results, writeResults } from './results.ts'
+import { compareSerializers } from './serializers/main.ts'
 import { printerOf, Session } from './session.ts'
 import { compareFindingsWork, compareWork } from './work/main.ts'
 import { WORKLOADS } from './workloads/index.ts'
@@ -19,9 +20,11 @@ import { WORKLOADS } from './workloads/index.ts'
 const args = process.argv.slice(2)
 const isLibraries = args.includes('--libraries')
 try {
-  process.exitCode = isLibraries
-    ? await compareLibraries(args, parseLibraryOptions(args))
-    : await main(parseOptions(args, WORKLOADS))
+  if (args.includes('--serializers')) await compareSerializers(args)
+  else
+    process.exitCode = isLibraries
+      ? await compareLibraries(args, parseLibraryOptions(args))
+      : await main(parseOptions(args, WORKLOADS))
 } catch (error) {
   if (!(error instanceof UsageError)) throw error
   process.stderr.write(`${error.message}\n\n${isLibraries ? LIBRARIES_USAGE : USAGE}`)

@@ -36,6 +36,7 @@ export const USAGE = `npm run bench -- [options]
                      (default: 1)
   --json             Print the results as JSON, and progress to stderr
   --libraries        Compare streams, the client and schemas with other libraries (add --help)
+  --serializers      Compare produce and consume with Confluent's serializers (takes --records N)
   --work             Only count system calls and allocations, and compare with the last release
   --keep-work        Like --work, and save the counts as the new baseline
   --findings-work    Like --work, but compare findings on with findings off

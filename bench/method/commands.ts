@@ -23,8 +23,8 @@ export interface Run {
 
 export type CommandBroker = Awaited<ReturnType<typeof startCommandBroker>>
 
-/** The broker and the commands are those of the built `checkout`. */
-export async function startCommandBroker(checkout = '.') {
+/** The broker and the commands are those of the built `checkout`. `options` are the broker's. */
+export async function startCommandBroker(checkout = '.', options: readonly string[] = []) {
   const bin = path.join(checkout, 'bin', 'samsa')
   const home = mkdtempSync(path.join(tmpdir(), 'samsa-bench-commands-'))
   const usageFile = path.join(home, 'usage.json')
@@ -36,7 +36,7 @@ export async function startCommandBroker(checkout = '.') {
   const port = await stablePort()
   const servers = `127.0.0.1:${port}`
   const start = [bin, 'start', '--port', `${port}`, '--data-dir', path.join(home, 'data')]
-  const broker = spawn(process.execPath, start, { stdio: 'ignore' })
+  const broker = spawn(process.execPath, [...start, ...options], { stdio: 'ignore' })
   const exited = once(broker, 'exit')
   const samsa = async (words: readonly string[], inputFile?: string): Promise<Run> => {
     const option = words[0] === 'mirror' ? '--from' : '-b'
