@@ -109,8 +109,9 @@ export function outdatedRowError(
       `${describeKey(bytesOf(used.key!))} in ${topic}-${used.partition}, although ` +
       `${topic}-${newer.partition} has a newer one. The producers of ${topic} probably use ` +
       `different partitioners, unless the topic has gained partitions. Read it with ` +
-      `globalTable('${topic}'), which keeps the newest row. Or recreate it, and produce it with ` +
-      'murmur2 (in kcat and other librdkafka clients, set partitioner=murmur2_random). Then, to ' +
+      `globalTable('${topic}'), which keeps the newest row. Or recreate it with the rows' ` +
+      'timestamps, and produce it with murmur2 (in kcat and other librdkafka clients, set ' +
+      'partitioner=murmur2_random). Some results may already have been written. To ' +
       `start again, ${START_AGAIN}`,
   )
 }
