@@ -49,7 +49,9 @@ export class TimeMerge<Item extends Timed> {
     if (isLast || items.length > 0) this.awaited.delete(partition)
     if (items.length === 0) return
     if (queue.times.length < items.length) queue.times = new Float64Array(items.length)
-    for (let i = 0; i < items.length; i++) queue.times[i] = items[i]!.timestamp
+    // Infinity marks a drained queue, but a timestamp beyond 2^53 is also decoded as Infinity.
+    for (let i = 0; i < items.length; i++)
+      queue.times[i] = Math.min(items[i]!.timestamp, Number.MAX_VALUE)
     queue.items = items
     queue.at = 0
     this.#replay(queue.leaf, queue.times[0]!)
