@@ -3,7 +3,7 @@
 //
 // `samsa produce` stops if a required field cannot be generated or if the broker rejects a record.
 // The records that it has already sent stay in the topic.
-import { quoted } from '../formats/errors.ts'
+import { InvalidRecord, MAX_NESTING, quoted } from '../formats/errors.ts'
 import { readJson } from '../formats/json-payload.ts'
 import { type Json, jsonText } from '../formats/json.ts'
 import { LOSSLESS } from '../formats/representation.ts'
@@ -150,6 +150,7 @@ class PartGenerator {
       this.unused = generator.unused()
       this.#generate = (draw) => generator.generate(root, draw)
       this.#encode = (value) => {
+        checkNesting(value, 0)
         generator.validate(value)
         return encode(value)
       }
@@ -197,6 +198,14 @@ class PartGenerator {
     if (path !== '') return `Cannot generate the ${field}. ${message} ${this.#advice(part, path)}`
     return `Cannot generate the ${part}. ${message} ${this.#advice(part, 'FIELD')}`
   }
+}
+
+/** A fixed value can make a JSON document deeper than its readers accept. Throws InvalidRecord. */
+function checkNesting(value: Json, depth: number): void {
+  if (!(value instanceof Map) && !Array.isArray(value)) return
+  if (depth === MAX_NESTING)
+    throw new InvalidRecord(`The value has more than ${MAX_NESTING} levels of nesting.`)
+  for (const inner of value.values()) checkNesting(inner, depth + 1)
 }
 
 /** `keyField` is added without a value, so that it is never omitted or null. */

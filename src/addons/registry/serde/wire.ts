@@ -29,7 +29,6 @@ export function schemaHeader(
 ): Uint8Array | undefined {
   // This runs several times per record, and findLast is slow even without elements.
   if (headers.length === 0) return undefined
-  if (headers.length === 0) return undefined
   return headers.findLast(({ key }) => key === SCHEMA_HEADERS[of])?.value ?? undefined
 }
 

@@ -272,3 +272,11 @@ test('does not drop a fixed field by choosing an array that must be empty', () =
     expect(value).toEqual({ stock: { count: 7 } })
   expect(() => values('JSON', { properties: { stock: empty } }, { set })).toThrow('"stock.count"')
 })
+
+test('rejects a record that is nested too deeply to be read again', () => {
+  const schema = { type: 'object', properties: { f: {} } }
+  const nested = (depth: number) =>
+    records('JSON', schema, { count: 1, set: { f: '['.repeat(depth) + ']'.repeat(depth) } })
+  expect(nested(199)[0]!.value).toBe(`{"f":${'['.repeat(199)}${']'.repeat(199)}}`)
+  expect(() => nested(200)).toThrow('more than 200 levels of nesting')
+})
