@@ -94,7 +94,7 @@ const MAX_BUFFERED_RESPONSES = 2
 /** The maximum size of the keys, values and headers that one `step` returns. */
 const STEP_BYTES = 8 * 1024 * 1024
 /** More records would survive a garbage collection, which then has to copy them. */
-const STEP_RECORDS = 4096
+const STEP_RECORDS = 1024
 
 export class Fetcher {
   readonly #client: Client

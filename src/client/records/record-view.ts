@@ -85,6 +85,7 @@ export class RecordView implements ConsumedRecord {
   readonly headersStart: number
   readonly headerCount: number
   readonly #batch: BatchHeader
+  #value: Uint8Array | null = null
   #headers: readonly RecordHeader[] | undefined
 
   /** Captures the current record of the cursor. */
@@ -106,7 +107,7 @@ export class RecordView implements ConsumedRecord {
   }
 
   get value(): Uint8Array | null {
-    return this.#batch.slice(this.valueStart, this.valueLength)
+    return (this.#value ??= this.#batch.slice(this.valueStart, this.valueLength))
   }
 
   get headers(): readonly RecordHeader[] {
