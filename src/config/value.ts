@@ -93,8 +93,9 @@ function parseInteger(
   const exact = BigInt(text.replace(/^\+/, ''))
   if (BigInt.asIntN(bits, exact) !== exact) return allowed
   const value = toNumberOrInfinity(exact)
-  if (!withinBounds(key, value)) return allowed
-  return { value, text: String(exact) }
+  if (withinBounds(key, value)) return { value, text: String(exact) }
+  const hasAdvice = key.belowMin !== undefined && value > 0 && value < (key.min ?? 0)
+  return hasAdvice ? `${allowed} (${key.belowMin})` : allowed
 }
 
 /**

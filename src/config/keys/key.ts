@@ -22,6 +22,8 @@ interface Rules {
   /** Inclusive bounds of a number. */
   readonly min?: number
   readonly max?: number
+  /** The advice for a positive integer below `min`. */
+  readonly belowMin?: string
   /** An additional allowed value outside the bounds. */
   readonly or?: number
   /**

@@ -245,6 +245,7 @@ export const logKeys = {
   }),
   'log.segment.bytes': int(1073741824, {
     min: 1048576,
+    belowMin: 'for smaller segments, set internal.segment.bytes on a topic',
     dynamic: 'cluster-wide',
     doc: 'Default for the topic key `segment.bytes`.',
   }),

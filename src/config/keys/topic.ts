@@ -188,8 +188,9 @@ export const topicKeys = {
   }),
   'segment.bytes': int(1073741824, {
     min: 1048576,
+    belowMin: 'for smaller segments, set internal.segment.bytes',
     from: [{ name: 'log.segment.bytes', times: 1 }],
-    doc: 'Size at which the log rolls to a new segment.',
+    doc: 'Size at which the log rolls to a new segment (below 1 MiB, use `internal.segment.bytes`).',
   }),
   'segment.index.bytes': int(10485760, {
     min: 4,
