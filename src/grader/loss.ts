@@ -10,6 +10,11 @@ const BATCH_HINT =
   'One poll can return several records of a partition, and the position of the consumer is then ' +
   'after the last one. Does the program finish all of them before it commits that position?'
 
+const OFFSET_STORE_HINT =
+  'In clients built on librdkafka, such as confluent-kafka, auto commit includes a record as soon ' +
+  'as poll has returned it, unless you set enable.auto.offset.store to false and store each ' +
+  'offset yourself.'
+
 /** `result` names what is missing, such as 'invoice'. `hasNoAcks` means acks=0. */
 export function lossOf(input: Input, result: string, hasNoAcks: boolean): Failure {
   const lost = (cause: string, hint: string): Failure => ({
@@ -50,5 +55,6 @@ export function lossOf(input: Input, result: string, hasNoAcks: boolean): Failur
     `A commit says "this record is finished". When do you know that the ${result} is in ` +
     'Kafka, and can anything commit before then, such as your client in the background?'
   const mayBeSkipped = input.isLaterInBatch && input.write === undefined
-  return lost(cause, mayBeSkipped ? `${hint} ${BATCH_HINT}` : hint)
+  if (mayBeSkipped) return lost(cause, `${hint} ${BATCH_HINT}`)
+  return lost(cause, culprit === undefined ? hint : `${hint} ${OFFSET_STORE_HINT}`)
 }

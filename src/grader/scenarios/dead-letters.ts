@@ -31,6 +31,8 @@ const INVALID_VALUES: readonly InvalidValue[] = [
   ['has a quantity that is not an integer', (id) => json({ id, quantity: 'two', price: 3 })],
   ['has a price that is a string', (id) => json({ id, quantity: 2, price: '3' })],
   ['has a price with a fraction', (id) => json({ id, quantity: 2, price: 3.5 })],
+  // In Python, a boolean is an instance of int.
+  ['has the quantity true', (id) => json({ id, quantity: true, price: 3 })],
   ['has an id that is not a string', () => json({ id: NUMERIC_ID, quantity: 2, price: 3 })],
   ['is the JSON value null', () => json(null)],
   ['is a JSON array', () => json([])],

@@ -1,5 +1,6 @@
 // Exercise 1. The broker rejects one event while the customer's next events arrive, and rejects the
 // last event when the input has ended. Both errors are retriable, and each happens once.
+// A second instance gets no response, and a third gets an error that is not retriable.
 import { errors } from '../../../protocol/errors.ts'
 import { CheckFailure, type Failure, partitionName, placeName } from '../failure.ts'
 import { contentOf, fieldsOf, type Output, type SentRecord } from '../ledger.ts'
@@ -32,12 +33,6 @@ export async function orderedEvents(trial: Trial): Promise<void> {
     events.push({ id: `event-${events.length + 1}`, customer, type })
     return events.at(-1)!
   }
-  const linesOf = (some: readonly Event[]): string[] => some.map((one) => JSON.stringify(one))
-  const untilEvent = (isDone: () => boolean, { id }: Event): Promise<void> =>
-    trial.until(isDone, {
-      what: `${id} to arrive in the topic events`,
-      hang: (message) => ({ reason: 'hung', id, message, hint: HANG_HINT }),
-    })
   const rejectOnce = ({ id }: Event): void => {
     trial.treat = ({ sent }) => {
       const record = sent.find((one) => fieldsOf(one)['id'] === id)
@@ -56,7 +51,7 @@ export async function orderedEvents(trial: Trial): Promise<void> {
   // therefore reorder the records of a correct producer too, so these events are all accepted.
   const first = ['registered', 'ordered'].flatMap((type) => CUSTOMERS.map((it) => create(it, type)))
   const instance = await trial.start(linesOf(first))
-  for (const event of first) await untilEvent(() => published.has(event.id), event)
+  for (const event of first) await untilEvent(trial, () => published.has(event.id), event)
   if (new Set([...published.values()].map(({ partition }) => partition)).size === 1) {
     throw new CheckFailure(ONE_PARTITION)
   }
@@ -64,10 +59,10 @@ export async function orderedEvents(trial: Trial): Promise<void> {
   const overtaken = create('anna', 'paid')
   rejectOnce(overtaken)
   instance.writeLines(linesOf([overtaken]))
-  await untilEvent(() => rejected.has(overtaken.id), overtaken)
+  await untilEvent(trial, () => rejected.has(overtaken.id), overtaken)
   const next = create('anna', 'cancelled')
   instance.writeLines(linesOf([next]))
-  await untilEvent(() => published.has(next.id), next)
+  await untilEvent(trial, () => published.has(next.id), next)
 
   const last = create('ben', 'paid')
   rejectOnce(last)
@@ -78,7 +73,11 @@ export async function orderedEvents(trial: Trial): Promise<void> {
   const lost = events.find(({ id }) => !published.has(id))
   if (lost !== undefined) throw new CheckFailure(loss(lost, lost === last, rejected.get(lost.id)))
 
-  const pending = create('chen', 'paid')
+  await withoutResponse(trial, create('chen', 'paid'))
+  await withPermanentError(trial, create('dara', 'paid'))
+}
+
+async function withoutResponse(trial: Trial, pending: Event): Promise<void> {
   let isHeld = false
   trial.treat = ({ sent }) => {
     if (!sent.some((record) => isEvent(record, pending))) return undefined
@@ -86,12 +85,56 @@ export async function orderedEvents(trial: Trial): Promise<void> {
     return 'hold'
   }
   const second = await trial.start(linesOf([pending]))
-  await untilEvent(() => isHeld, pending)
+  await untilEvent(trial, () => isHeld, pending)
   second.closeInput()
   trial.announce(`Samsa is holding back ${pending.id}, and closed the input of instance 2`)
   // The program may keep waiting or exit with an error. It must not report success.
   await trial.within(NO_RESPONSE_MS, () => second.exit !== undefined)
   if (second.exit === 0) throw new CheckFailure(earlySuccess(pending))
+  await trial.kill(second, `without an acknowledgement of ${pending.id}`)
+}
+
+async function withPermanentError(trial: Trial, invalid: Event): Promise<void> {
+  let isRejected = false
+  trial.treat = ({ sent }) => {
+    if (!sent.some((record) => isEvent(record, invalid))) return undefined
+    isRejected = true
+    return { rejectAfterMs: 0, errorCode: errors.INVALID_RECORD }
+  }
+  const third = await trial.start(linesOf([invalid]))
+  // With its input closed, the program is free to exit as soon as it hears of the error.
+  third.closeInput()
+  trial.announce(
+    `Samsa closed the input of instance 3, and rejects ${invalid.id} with INVALID_RECORD`,
+  )
+  await untilEvent(trial, () => isRejected || third.exit !== undefined, invalid)
+  await trial.within(NO_RESPONSE_MS, () => third.exit !== undefined)
+  if (third.exit !== 0) return
+  throw new CheckFailure(isRejected ? ignoredError(invalid) : loss(invalid, true))
+}
+
+function linesOf(events: readonly Event[]): string[] {
+  return events.map((one) => JSON.stringify(one))
+}
+
+function untilEvent(trial: Trial, isDone: () => boolean, { id }: Event): Promise<void> {
+  return trial.until(isDone, {
+    what: `${id} to arrive in the topic events`,
+    hang: (message) => ({ reason: 'hung', id, message, hint: HANG_HINT }),
+  })
+}
+
+function ignoredError({ id, customer, type }: Event): Failure {
+  return {
+    reason: 'lost',
+    id,
+    message:
+      `${id} (${customer} ${type}) was lost. The broker rejected it with an error that is not ` +
+      'retriable, but the program exited with code 0.',
+    hint:
+      'A flush also returns when a send has failed. Check the result of each send, such as its ' +
+      'delivery report, and exit with an error if one has failed.',
+  }
 }
 
 function earlySuccess({ id, customer, type }: Event): Failure {

@@ -51,6 +51,8 @@ async function orderedEvents() {
     if (variant === 'no-acks')
       await producer.send({ topic: 'events', acks: 0, messages: [message] })
     else if (variant === 'concurrent') sending.push(send('events', message))
+    else if (variant === 'ignores-errors') await send('events', message).catch(console.error)
+    else if (variant === 'retries-forever') await retry(() => send('events', message), Infinity)
     else await send('events', message)
   }
   await Promise.all(sending)

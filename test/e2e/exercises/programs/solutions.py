@@ -55,12 +55,13 @@ def new_consumer(topic, group="invoicing"):
     return consumer
 
 
-def new_producer():
+def new_producer(config={}):
     def delivered(error, _):
         if error:
             send_errors.append(error)
 
-    return Producer({**common, "acks": 0 if variant == "no-acks" else -1, "on_delivery": delivered})
+    acks = 0 if variant == "no-acks" else -1
+    return Producer({**common, **config, "acks": acks, "on_delivery": delivered})
 
 
 def messages(consumer):
@@ -102,6 +103,8 @@ def finish(producer, consumer, message):
 
 def invoice(producer, message):
     order = json.loads(message.value())
+    if variant == "accepts-booleans" and isinstance(order["quantity"], bool):
+        order["quantity"] = int(order["quantity"])
     if [type(order[name]) for name in ("id", "quantity", "price")] != [str, int, int]:
         raise ValueError("Not an order")
     value = {"order": order["id"], "total": order["quantity"] * order["price"]}
@@ -109,7 +112,7 @@ def invoice(producer, message):
 
 
 def ordered_events():
-    producer = Producer({**common, "enable.idempotence": variant != "not-idempotent"})
+    producer = new_producer({"enable.idempotence": variant != "not-idempotent"})
     for line in sys.stdin:
         producer.produce("events", key=json.loads(line)["customer"], value=line.strip())
     if variant == "sleeps":
@@ -117,9 +120,12 @@ def ordered_events():
     elif variant == "ignores-flush":
         producer.flush(10)
     elif variant == "checks-flush":
-        sys.exit(1 if producer.flush(10) > 0 else 0)
+        if producer.flush(10) > 0:
+            sys.exit("Timed out")
     elif variant != "no-flush":
         producer.flush()
+    if send_errors and variant != "ignores-errors":
+        sys.exit(str(send_errors[0]))
 
 
 def at_least_once():
