@@ -47,6 +47,10 @@ export const BUGS: Record<string, Bug> = {
     ['produce', /const \[batch\] = .*/, "const batch = new (require('samsa/protocol').BatchView)(records)"]],
   'no-long-poll': [2, 'wrong-response: before maxWaitMs', ['fetch', 'hasResult, maxWaitMs', 'hasResult, 0']],
   'never-wakes-up': [2, 'hung: wake up', ['partition', 'this.#purgatory.notify()', '']],
+  'sleeps-in-a-loop': [2, 'wrong-response: Do not sleep',
+    ['purgatory', 'if (isReady()) return', 'for (const end = Date.now() + timeoutMs; !isReady() && Date.now() < end;) await new Promise((r) => setTimeout(r, Math.min(500, end - Date.now()))); return']],
+  'wakes-up-by-timer': [2, 'wrong-response: Do not sleep',
+    ['purgatory', 'notify(): void {', 'timer = setInterval(() => this.tick(), 500); notify() {} tick() {']],
   'responses-overtake': [2, 'wrong-response: keep the order',
     ['server', RESPONSE, 'let response; this.#respond(frame).then((r) => r && socket.write(r))']],
   'ignores-topic-name': [2, 'wrong-response: the topic refunds', ['produce', 'findLeader(topic,', "findLeader('orders',"]],
@@ -172,6 +176,8 @@ export const SLOW: Edit[] = [
 export const STALLS: Record<string, [stage: number, ...edits: Edit[]]> = {
   'slow-controller-thread': [5,
     ['main', ".on('line',", ".on('line', function (line) { this.queue = Promise.resolve(this.queue).then(() => new Promise((r) => setTimeout(r, 200))).then(() => this.emit('late', line)) }).on('late',"]],
+  'stalled-wake-ups': [2,
+    ['purgatory', 'notify(): void {', 'notify() { if ((this.count = (this.count ?? 0) + 1) < 60 && this.count % 3 > 0) setTimeout(() => this.wake(), 400); else this.wake() } wake() {']],
   'slow-sync-thread': [4,
     ['group', 'const empty =', 'if (assignments.length === 0 && request.groupId.startsWith("billing")) await new Promise((r) => setTimeout(r, 1600)); $&']],
 }

@@ -14,6 +14,17 @@ import type { Scenarios, Setup } from '../scenario.ts'
 import { expectAdvertised } from './wire-protocol.ts'
 
 const SHORT_WAIT_MS = 800
+/** Time for a Fetch to start waiting. */
+const SETTLE_MS = 30
+/**
+ * A wake-up is late only if this long has passed and the broker has then served this many other
+ * requests, one after the other. A busy machine delays those requests too.
+ */
+const LATE_MS = 100
+const LATE_REQUESTS = 5
+/** The count that is reached first decides, so a few stalls cannot fail a correct broker. */
+const PROMPT_WAKE_UPS_TO_PASS = 3
+const LATE_WAKE_UPS_TO_FAIL = 8
 
 export const RECORDS: Scenarios = {
   'Records get consecutive offsets': offsets,
@@ -286,6 +297,34 @@ async function longPolling({ run, cluster, orders }: Setup): Promise<void> {
       'The records of a waiting Fetch',
       formatRecords((await wakeUp.explains(pending.response(), 'hung')).records),
       '0:a',
+    )
+  }
+  await expectPromptWakeUps(cluster, orders, 1)
+}
+
+/** Fails a broker that sleeps between its tests for records. */
+async function expectPromptWakeUps(cluster: Cluster, orders: Orders, end: number): Promise<void> {
+  const { run } = cluster
+  run.note('A consumer kept fetching from the end, and a producer wrote while each Fetch waited')
+  const other = cluster.connect(1)
+  let lateCount = 0
+  for (let round = 0; round - lateCount < PROMPT_WAKE_UPS_TO_PASS; round++) {
+    const pending = orders.sendFetch(1, end + round, { maxWaitMs: LONG_MS })
+    await run.pause(SETTLE_MS)
+    await other.send(Produce, orders.produceRequest('b')).response()
+    await run.until(pending.hasResponse, LATE_MS)
+    for (let i = 0; i < LATE_REQUESTS && !pending.hasResponse(); i++) {
+      await other.send(ApiVersions, {}).response()
+    }
+    if (!pending.hasResponse()) lateCount++
+    await pending.response()
+    if (lateCount < LATE_WAKE_UPS_TO_FAIL) continue
+    throw new Rule(
+      'Let each append wake up the waiting Fetch requests. Do not sleep between tests for records.',
+    ).failure(
+      'wrong-response',
+      `In ${lateCount} of ${round + 1} tries, node 1 responded to a waiting Fetch more than ` +
+        `${LATE_MS} ms after it had acknowledged the record, while it served other requests.`,
     )
   }
 }
