@@ -3,10 +3,10 @@ import { isError } from '../../base/built-in-types.ts'
 import type { Exercise } from './catalog.ts'
 import { startCheckBroker } from './check-broker.ts'
 import type { GraderContext } from './context.ts'
-import { CheckFailure, type Failure } from './failure.ts'
+import { CheckFailure, type Failure, INTERRUPTED } from './failure.ts'
 import { interruptible } from './interruptible.ts'
 import { type CheckReport, SHOWN_OUTPUT_LINES, verdictOf } from './report.ts'
-import { Trial, type TrialOptions } from './trial.ts'
+import { Interrupted, Trial, type TrialOptions } from './trial.ts'
 
 const SHOWN_EVENTS = 10
 
@@ -16,24 +16,23 @@ export interface CheckOptions extends TrialOptions {
 }
 
 /**
- * Resolves when all processes of the program are gone, with undefined after Ctrl-C. Rejects with
- * StartFailure if the command cannot be started.
+ * Resolves when all processes of the program are gone, also after Ctrl-C. Rejects with StartFailure
+ * if the command cannot be started.
  */
-export async function checkExercise(
+export function checkExercise(
   context: GraderContext,
   exercise: Exercise,
   options: CheckOptions,
-): Promise<CheckReport | undefined> {
+): Promise<CheckReport> {
   const startedAt = context.clock.monotonic()
-  const broker = await startCheckBroker(exercise.topics)
   const output: string[] = []
   const print = (line: string): void => {
     options.print(line)
     if (output.push(line) > SHOWN_OUTPUT_LINES) output.shift()
   }
-  const trial = new Trial(context, broker, { ...options, print })
   return interruptible(context, async (signal) => {
-    signal.addEventListener('abort', () => (trial.isInterrupted = true))
+    const broker = await startCheckBroker(exercise.topics)
+    const trial = new Trial(context, broker, { ...options, print }, signal)
     try {
       const failure = await runScenario(exercise, trial)
       const events = failure ? relevantEvents(trial.events, failure.id) : []
@@ -60,6 +59,7 @@ async function runScenario({ scenario }: Exercise, trial: Trial): Promise<Failur
     await trial.within(0, () => true)
     return undefined
   } catch (error) {
+    if (error instanceof Interrupted) return INTERRUPTED
     if (error instanceof CheckFailure) return error.failure
     throw error
   }

@@ -16,6 +16,7 @@ export type Reason =
   | 'exited'
   | 'never-connected'
   | 'hung'
+  | 'interrupted'
   // Only the stages of the course have these.
   | 'malformed'
   | 'wrong-response'
@@ -26,6 +27,7 @@ export type Reason =
   | 'not-replicated'
   | 'diverged'
   | 'flooded'
+  | 'not-run'
 
 export interface RecordPlace {
   readonly topic: string
@@ -42,6 +44,12 @@ export interface Failure {
   readonly id?: string | undefined
   /** The record that the timeline should select. */
   readonly record?: RecordPlace | undefined
+}
+
+export const INTERRUPTED: Failure = {
+  reason: 'interrupted',
+  message: 'The check was stopped before it had a result.',
+  hint: '',
 }
 
 /** Ends a scenario with a failure of the learner's program. */

@@ -1,14 +1,13 @@
-// Lets Ctrl-C end a check without leaving the learner's processes behind.
+// Lets Ctrl-C or SIGTERM end a check without leaving the learner's processes behind.
 import process from 'node:process'
 import { forwardSignals } from '../platform/signals.ts'
 import type { GraderContext } from './context.ts'
-import { Interrupted } from './trial.ts'
 
-/** Aborts the signal at Ctrl-C. Resolves with undefined if `work` then throws Interrupted. */
+/** Aborts the signal of `work` when this process is asked to stop. */
 export async function interruptible<T>(
   context: GraderContext,
   work: (signal: AbortSignal) => Promise<T>,
-): Promise<T | undefined> {
+): Promise<T> {
   const controller = new AbortController()
   void context.stopSignal().then(() => controller.abort())
   // A second Ctrl-C must not abort the cleanup, because the program's own process group gets no
@@ -16,9 +15,6 @@ export async function interruptible<T>(
   const releaseSignals = forwardSignals(process.platform, process, () => undefined)
   try {
     return await work(controller.signal)
-  } catch (error) {
-    if (error instanceof Interrupted) return undefined
-    throw error
   } finally {
     releaseSignals()
   }

@@ -66,7 +66,7 @@ export function reportText(report: CheckReport): string {
       ? ''
       : `What happened last:\n${events.map((event) => wrapIndented(event, '    ')).join('')}`,
     logs.some(({ records }) => records.length > 0) ? logsSideBySide(logs) : '',
-    `FAILED ${exercise}${scenario ? `: ${scenario}` : ''}\n${wrapIndented(report.message ?? '')}`,
+    `${labelOf(report)} ${exercise}${scenario ? `: ${scenario}` : ''}\n${wrapIndented(report.message ?? '')}`,
     report.hint ? `Hint:\n${wrapIndented(report.hint)}` : '',
     failed
       ? `To repeat it, add before "--": --scenario ${failed.number} --random-seed ${report.randomSeed}\n`
@@ -78,16 +78,30 @@ export function reportText(report: CheckReport): string {
 
 /** Lists the result of each scenario, for a check of the whole course or of one scenario. */
 export function scoreText({ scenarios = [], randomSeed }: CheckReport): string {
-  const lines = scenarios.map(
-    ({ passed, exercise, number, scenario, message }) =>
-      `${passed ? 'PASSED' : 'FAILED'} ${exercise}, scenario ${number}: ${scenario}\n${message === null ? '' : wrapIndented(message)}`,
-  )
+  const lines = scenarios.map((one) => {
+    const { exercise, number, scenario, reason, message } = one
+    const details = message === null || reason === 'not-run' ? '' : wrapIndented(message)
+    return `${labelOf(one)} ${exercise}, scenario ${number}: ${scenario}\n${details}`
+  })
   const score = scenarios.filter(({ passed }) => passed).length
+  const notRun = scenarios.filter(({ reason }) => reason === 'not-run')
+  const rest = notRun.length > 0 ? `Not run: ${notRun.length}. ${notRun[0]!.message}\n` : ''
   const first = scenarios.find(({ passed }) => !passed)
-  const next = first
-    ? `For details of the first failure, check ${first.exercise} with --scenario ${first.number}.\n`
-    : ''
-  return `\n${lines.join('')}\nScenarios passed: ${score} of ${scenarios.length}, with --random-seed ${randomSeed}\n${next}`
+  const next =
+    first && first.reason !== 'interrupted'
+      ? `For details of the first failure, check ${first.exercise} with --scenario ${first.number}.\n`
+      : ''
+  return `\n${lines.join('')}\nScenarios passed: ${score} of ${scenarios.length}, with --random-seed ${randomSeed}\n${rest}${next}`
+}
+
+export function wasInterrupted(report: CheckReport): boolean {
+  return (report.scenarios ?? [report]).some(({ reason }) => reason === 'interrupted')
+}
+
+function labelOf({ passed, reason }: Pick<CheckReport, 'passed' | 'reason'>): string {
+  if (passed) return 'PASSED'
+  if (reason === 'not-run') return 'NOT RUN'
+  return reason === 'interrupted' ? 'STOPPED' : 'FAILED'
 }
 
 function nextStep(passed: string): string {

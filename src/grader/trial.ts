@@ -63,9 +63,9 @@ export class Trial {
   treat: ((step: Step, instance: Instance) => RequestOverride | undefined) | undefined
   /** Adds to the failure of a program that exits unasked. */
   explainExit: (() => Partial<Failure>) | undefined
-  isInterrupted = false
   readonly #context: GraderContext
   readonly #options: TrialOptions
+  readonly #signal: AbortSignal
   readonly #ledger: Ledger
   readonly #topicUse: TopicUse
   readonly #connections = new Map<Instance, Set<Connection>>()
@@ -73,12 +73,18 @@ export class Trial {
   #recordCount = 0
   #hasPrintedDefaultPort = false
 
-  constructor(context: GraderContext, broker: CheckBroker, options: TrialOptions) {
+  constructor(
+    context: GraderContext,
+    broker: CheckBroker,
+    options: TrialOptions,
+    signal: AbortSignal,
+  ) {
     const { clock, traffic } = broker.started.instruments
     this.broker = broker
     this.sessions = new Sessions(() => clock.monotonic())
     this.#context = context
     this.#options = options
+    this.#signal = signal
     this.#topicUse = new TopicUse(broker.topics)
     this.#ledger = new Ledger({
       published: (output) => this.listener.published?.(output),
@@ -207,7 +213,7 @@ export class Trial {
   }
 
   async #tick(): Promise<void> {
-    if (this.isInterrupted) throw new Interrupted()
+    if (this.#signal.aborted) throw new Interrupted()
     await this.#context.pause(TICK_MS)
   }
 

@@ -119,6 +119,7 @@ test('grading continues after a failure, and reports each scenario', async () =>
     timeoutMs: 100_000,
     randomSeed: 7,
     keepsFiles: false,
+    isGrading: true,
     scenario: undefined,
     report: () => undefined,
     print: () => undefined,
@@ -138,6 +139,9 @@ test.each([
   ['broker-2 --scenario=Fetch', '6  Stress'],
   ['broker --scenario=1', 'needs one stage'],
   ['broker-2 --random-seed=4294967296', 'expected an integer'],
+  ['broker --through=7', 'expected a stage from 1 to 6'],
+  ['broker-2 --through=2', 'needs the name broker'],
+  ['balances --through=2', 'needs the name broker'],
   ['balances --keep', 'only to the check of a broker'],
 ])('rejects check %s', async (words, text) => {
   const { exitCode, error } = await samsa(['check', ...words.split(' '), '--', 'unused'])
@@ -174,7 +178,7 @@ test.each([
   expect(malformation(Metadata.response, 4, frame, 0)).toContain(text)
 })
 
-test('Ctrl-C ends brokers that hang, and deletes their files', async () => {
+test('Ctrl-C ends brokers that hang, deletes their files, and prints the report', async () => {
   const script =
     'console.log(`node=${process.pid}=${process.env.DATA_DIR}`); setInterval(() => {}, 1000)'
   const nodes: string[][] = []
@@ -183,8 +187,36 @@ test('Ctrl-C ends brokers that hang, and deletes their files', async () => {
   const error = (text) =>
     text.includes('node=') && nodes.push(text.trim().split('=')) === 3 && interrupt()
   const words = ['check', 'broker-5', '-v', ...PATIENT, '--', process.execPath, '-e', script]
-  expect((await samsa(words, { stopSignal, error })).exitCode).toBe(130)
+  const { exitCode, out } = await samsa(words.toSpliced(2, 0, '--json'), { stopSignal, error })
+  expect(exitCode).toBe(130)
+  const [first, ...rest] = JSON.parse(out).scenarios.map(({ reason }) => reason)
+  expect(first).toBe('interrupted')
+  expect(rest).toEqual(Object.keys(STAGES[4]!.scenarios).slice(1).fill('not-run'))
   expect(nodes.filter(([, pid, folder]) => isAlive(Number(pid)) || existsSync(folder!))).toEqual([])
+})
+
+test.each([
+  ['never-connected', 'setInterval(() => {}, 1000)', '1'],
+  ['crashed', 'process.exitCode = 1', '100'],
+])('a broker that never listens is started only once: %s', async (reason, script, timeout) => {
+  const words = ['check', 'broker', '--through=2', '--json', `--timeout=${timeout}`]
+  const { exitCode, out } = await samsa([...words, '--', process.execPath, '-e', script])
+  const [first, ...rest] = JSON.parse(out).scenarios
+  const titles = STAGES.slice(0, 2).flatMap(({ scenarios }) => Object.keys(scenarios))
+  expect(first).toMatchObject({ scenario: titles[0], reason })
+  expect(rest).toMatchObject(
+    titles.slice(1).map((scenario) => ({ scenario, passed: false, reason: 'not-run' })),
+  )
+  expect(exitCode).toBe(1)
+})
+
+test('--through 1 continues after a failure, and prints a line for each scenario', async () => {
+  const [, , ...edits] = BUGS['accepts-any-version']!
+  const command = await minimalBroker(temporaryFolder(), applying(edits))
+  const { out } = await samsa(['check', 'broker', '--through=1', ...SEEDED, '--', ...command])
+  const results = out.match(/^(PASSED|FAILED) broker-\d/gm)!
+  expect(results).toHaveLength(Object.keys(STAGES[0]!.scenarios).length)
+  expect(results.join()).toMatch(/FAILED broker-1.*PASSED broker-1/)
 })
 
 test('a failed check exits with 1 even if the reader of its report is gone', async () => {

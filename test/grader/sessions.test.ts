@@ -55,6 +55,7 @@ test('waits no longer than the timeout for the heartbeat of a living instance', 
     { pause } as never,
     broker as never,
     { timeoutMs: 1000, report() {} } as never,
+    new AbortController().signal,
   )
   const join = { api: { name: 'JoinGroup' }, request: { groupId: 'g', sessionTimeoutMs: 600_000 } }
   trial.instances.push(new Instance(1), new Instance(2))

@@ -11,8 +11,8 @@ import { CATALOG, type Exercise, exerciseNamed, EXERCISES } from '../../grader/c
 import { checkExercise, type CheckOptions } from '../../grader/check.ts'
 import { checkStages } from '../../grader/course/check.ts'
 import { type Stage, STAGES } from '../../grader/course/stages.ts'
-import { wrapIndented, reportText, scoreText } from '../../grader/report.ts'
-import { COURSE, courseOptions, rejectCourseOptions } from './course-options.ts'
+import { wrapIndented, reportText, scoreText, wasInterrupted } from '../../grader/report.ts'
+import { COURSE, courseOptions, rejectCourseOptions, stagesThrough } from './course-options.ts'
 import { launch } from './launcher.ts'
 import { starterFolderAdvice, writeBrokerStarter, writeStarter } from './starter.ts'
 
@@ -64,6 +64,12 @@ export const exerciseDeclaration = {
       actions: ['check'],
       doc: 'Write the timeline of a failed client to FILE (default: NAME-timeline.html)',
     },
+    through: {
+      type: 'string',
+      value: 'N',
+      actions: ['check'],
+      doc: `With the name broker, grade only stages 1 to N (default: ${STAGES.length})`,
+    },
     scenario: {
       type: 'string',
       value: 'N',
@@ -105,7 +111,7 @@ export const exerciseDeclaration = {
     'samsa exercise check ordered-events -- python3 main.py',
     'samsa exercise start broker-1 --language typescript',
     'samsa exercise check broker-2 --scenario stress --keep -- python3 main.py',
-    'samsa exercise check broker --json -- python3 main.py',
+    'samsa exercise check broker --through 3 --json -- python3 main.py',
     'samsa exercise run broker-6 -- python3 main.py',
   ],
 } as const satisfies CommandDeclaration
@@ -224,25 +230,30 @@ async function check(
       if (options.verbose) context.error(`  ${line}\n`)
     },
   }
-  const stages = 'stage' in chosen ? [chosen] : STAGES
+  const isGrading = chosen === COURSE
+  if (!isGrading && options.through !== undefined) {
+    throw usageFailure("--through needs the name broker, as in 'check broker --through 3'.")
+  }
+  const stages = 'stage' in chosen ? [chosen] : stagesThrough(options.through)
   const course = courseOptions(stages, options, context.random)
-  context.error(`Checking ${chosen.name}: ${chosen.title}\n`)
+  const title = options.through === undefined ? chosen.title : `Through stage ${stages.length}`
+  context.error(`Checking ${chosen.name}: ${title}\n`)
   const elsewhere = starterFolderAdvice(context, starterFolderOf(chosen), command)
   const checking =
     'topics' in chosen
       ? checkExercise(context, chosen, settings)
-      : checkStages(context, chosen.name, stages, { ...settings, ...course })
+      : checkStages(context, chosen.name, stages, { ...settings, ...course, isGrading })
   const report = await checking.catch((error: unknown) => {
     const isUnstarted = error instanceof StartFailure && error.kind?.name === 'program-not-started'
     throw isUnstarted && elsewhere ? rewrapFailure(error, `${error.message}\n${elsewhere}`) : error
   })
-  if (report === undefined) return EXIT_INTERRUPTED
   // On a closed pipe, `out` exits with 0, which a script would take for a pass.
   const write = report.passed ? context.out : context.log
   if (options.json) write(`${JSON.stringify(report, null, 2)}\n`)
-  else if (chosen === COURSE || (report.passed && course.scenario)) write(scoreText(report))
+  else if (isGrading || (report.passed && course.scenario)) write(scoreText(report))
   else if (report.passed) write(withProgramName(reportText(report), context.program))
   else write(reportText(report))
   if (report.reason === 'crashed' && elsewhere) context.error(`${elsewhere}\n`)
+  if (wasInterrupted(report)) return EXIT_INTERRUPTED
   return report.passed ? 0 : EXIT_FAILURE
 }

@@ -2,7 +2,7 @@
 import type { Random } from '../../../base/random.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { CourseOptions } from '../../grader/course/check.ts'
-import type { Stage } from '../../grader/course/stages.ts'
+import { type Stage, STAGES } from '../../grader/course/stages.ts'
 
 export const COURSE = { name: 'broker', title: 'All stages of the course' } as const
 const MAX_SEED = 2 ** 32 - 1
@@ -30,6 +30,15 @@ export function courseOptions(
     randomSeed: Number(seed),
     keepsFiles: keep,
   }
+}
+
+/** Throws StartFailure for an invalid value of --through. */
+export function stagesThrough(last: string | undefined): readonly Stage[] {
+  if (last === undefined) return STAGES
+  if (STAGES.some(({ stage }) => String(stage) === last)) return STAGES.slice(0, Number(last))
+  throw usageFailure(
+    `Invalid value '${last}' for --through: expected a stage from 1 to ${STAGES.length}.`,
+  )
 }
 
 export function rejectCourseOptions(options: Options): void {

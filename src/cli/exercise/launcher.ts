@@ -10,6 +10,7 @@ import type { Stage } from '../../grader/course/stages.ts'
 import { CheckFailure } from '../../grader/failure.ts'
 import { interruptible } from '../../grader/interruptible.ts'
 import { logsSideBySide } from '../../grader/report.ts'
+import { Interrupted } from '../../grader/trial.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { Lines } from '../shared/lines.ts'
 
@@ -51,6 +52,7 @@ export async function launch(
       print(`The topic ${TOPIC} has ${partitions}, led by node 1.\n\n${helpOf(cluster)}`)
       await control(context, cluster)
     } catch (error) {
+      if (error instanceof Interrupted) return
       if (!(error instanceof CheckFailure)) throw error
       throw new StartFailure(`${error.message} ${error.failure.hint}`.trim(), EXIT_FAILURE)
     } finally {

@@ -1,10 +1,10 @@
 // `samsa exercise check` plays scenarios of the course against a student's broker.
 import { seededRandom } from '../../../base/random.ts'
 import type { GraderContext } from '../context.ts'
-import { CheckFailure } from '../failure.ts'
+import { CheckFailure, type Failure, INTERRUPTED } from '../failure.ts'
 import { interruptible } from '../interruptible.ts'
 import { type CheckReport, type ScenarioReport, SHOWN_OUTPUT_LINES, verdictOf } from '../report.ts'
-import type { TrialOptions } from '../trial.ts'
+import { Interrupted, type TrialOptions } from '../trial.ts'
 import { Cluster } from './cluster.ts'
 import { replicaLogs } from './log-files.ts'
 import { Orders } from './orders.ts'
@@ -22,54 +22,61 @@ const STRESS_LIMIT_FACTOR = 20
 const IDLE_LINK_TRAFFIC_PER_MS = 0.1
 const SHOWN_STRESS_EVENTS = 6
 const PROGRESS_MS = 10_000
+const NO_DETAILS = { events: [], output: [], logs: [], directory: null } as const
 
 export interface CourseOptions extends TrialOptions {
   readonly randomSeed: number
   readonly keepsFiles: boolean
+  /** Whether the check continues after a scenario has failed. */
+  readonly isGrading: boolean
   /** The title of the only scenario to play. */
   readonly scenario: string | undefined
 }
 
-type Outcome = Omit<ScenarioReport, 'exercise' | 'number' | 'scenario' | 'durationMs'>
+interface Outcome extends Omit<ScenarioReport, 'exercise' | 'number' | 'scenario' | 'durationMs'> {
+  readonly hasListened: boolean
+}
 
 /**
- * A check of one stage stops at its first failure, and a check of several plays everything.
- * Resolves when all processes of the broker are gone, with undefined after Ctrl-C. Rejects with
- * StartFailure if the command cannot be started.
+ * The report lists every chosen scenario, including those that were not run. Resolves when all
+ * processes of the broker are gone, also after Ctrl-C. Rejects with StartFailure if the command
+ * cannot be started.
  */
 export function checkStages(
   context: GraderContext,
   exercise: string,
   stages: readonly Stage[],
   options: CourseOptions,
-): Promise<CheckReport | undefined> {
+): Promise<CheckReport> {
   const since = (ms: number) => Math.round(context.clock.monotonic() - ms)
   const startedAt = context.clock.monotonic()
   return interruptible(context, async (signal) => {
     const scenarios: ScenarioReport[] = []
-    const isGrading = stages.length > 1
+    const { isGrading } = options
+    let notRun: Failure | undefined
     for (const stage of stages) {
       const titles = Object.keys(stage.scenarios)
       for (const [i, scenario] of titles.entries()) {
         if (scenario !== (options.scenario ?? scenario)) continue
+        const name = { exercise: stage.name, number: i + 1, scenario }
+        if (notRun !== undefined) {
+          scenarios.push({ ...name, ...verdictOf(notRun), ...NO_DETAILS, durationMs: 0 })
+          continue
+        }
         options.report(`${isGrading ? `${stage.name} ` : ''}${i + 1}/${titles.length} ${scenario}`)
         const playedAt = context.clock.monotonic()
-        const outcome = await runScenario(
-          new Run(context, options.timeoutMs, signal),
-          stage,
-          scenario,
-          options,
-        )
+        const run = new Run(context, options.timeoutMs, signal)
+        const outcome = await runScenario(run, stage, scenario, options)
+        const { hasListened: _, ...result } = outcome
+        const message = whyToEnd(outcome, scenarios.length === 0, isGrading)
+        if (message !== undefined) notRun = { reason: 'not-run', message, hint: '' }
         scenarios.push({
-          exercise: stage.name,
-          number: i + 1,
-          scenario,
-          ...outcome,
+          ...name,
+          ...result,
           // A hint is certain only if the broker follows the rules of the earlier scenarios.
           hint: outcome.passed || scenarios.every(({ passed }) => passed) ? outcome.hint : '',
           durationMs: since(playedAt),
         })
-        if (!outcome.passed && !isGrading) break
       }
     }
     const failed = scenarios.find(({ passed }) => !passed)
@@ -86,6 +93,14 @@ export function checkStages(
       scenarios,
     }
   })
+}
+
+/** Returns the message for the remaining scenarios, or undefined if the check continues. */
+function whyToEnd(outcome: Outcome, isFirst: boolean, isGrading: boolean): string | undefined {
+  if (outcome.passed) return undefined
+  if (outcome.reason === 'interrupted') return 'The check was stopped.'
+  if (isFirst && !outcome.hasListened) return 'The broker never listened.'
+  return isGrading ? undefined : 'An earlier scenario failed.'
 }
 
 async function runScenario(
@@ -116,8 +131,10 @@ async function runScenario(
   if (directory !== null) options.report(`Keeping the data directories in ${directory}`)
   run.monitors.push(() => checkFloods(cluster, lineCount, factor, run.nowMs - startedAt))
   if (isStress) run.monitors.push(progressReporter(run, options))
+  let hasListened = false
   try {
     await cluster.open()
+    hasListened = true
     // The first stage checks ApiVersions before it needs Metadata.
     if (stage.stage > 1) await cluster.announce()
     const random = seededRandom(options.randomSeed)
@@ -129,12 +146,15 @@ async function runScenario(
       random,
     })
     await run.pause(0)
-    return { ...verdictOf(undefined), events: [], output: [], logs: [], directory }
+    return { ...verdictOf(undefined), ...NO_DETAILS, directory, hasListened }
   } catch (error) {
-    if (!(error instanceof CheckFailure)) throw error
+    if (!(error instanceof CheckFailure || error instanceof Interrupted)) throw error
+    // On Windows, Ctrl-C can also end the broker, which is then no crash.
+    const failure =
+      error instanceof CheckFailure && !run.isInterrupted ? error.failure : INTERRUPTED
     const logs = stage.showsLogs && !isStress ? replicaLogs(cluster) : []
     const events = run.events.slice(isStress ? -SHOWN_STRESS_EVENTS : 0)
-    return { ...verdictOf(error.failure), events, output: [...output], logs, directory }
+    return { ...verdictOf(failure), events, output: [...output], logs, directory, hasListened }
   } finally {
     await cluster.close()
   }

@@ -32,6 +32,10 @@ export class Run {
     return this.context.clock.monotonic()
   }
 
+  get isInterrupted(): boolean {
+    return this.#signal.aborted
+  }
+
   note(event: string): void {
     this.events.push(event)
   }
@@ -120,7 +124,7 @@ export class Run {
   }
 
   async #monitor(): Promise<void> {
-    if (this.#signal.aborted) throw new Interrupted()
+    if (this.isInterrupted) throw new Interrupted()
     if (this.#firstTaskError !== undefined) throw this.#firstTaskError.error
     for (const monitor of this.monitors) await monitor()
     const failure = this.#failure

@@ -187,7 +187,9 @@ describe('samsa exercise check', () => {
       interrupt('SIGINT')
     }
     const more = { error, stopSignal: () => interrupted, environment: process.env }
-    expect((await check(script, ['--verbose'], more)).exitCode).toBe(130)
+    const { exitCode, out } = await check(script, ['--verbose'], more)
+    expect(exitCode).toBe(130)
+    expect(JSON.parse(out)).toMatchObject({ passed: false, reason: 'interrupted' })
     expect(pids).toHaveLength(2)
     expect(listenerCounts).toEqual(Array(2).fill(process.listenerCount('SIGINT')))
     // In a container, nothing may reap an orphan. Its command line is then empty.
