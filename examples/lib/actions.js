@@ -15,11 +15,14 @@ const PRESSABLE = 'button, [type=checkbox]'
  *
  * `id` identifies the action for the server. After a lost response, nobody knows whether the action
  * has happened. If the user then submits the same fields again, they get the same ID, so that the
- * server can recognize the retry. The first step in the trail marks the outcome as known.
+ * server can recognize the retry. The user may have meant a new action, so the trail says that this
+ * was a retry. The outcome is known once `act` resolves, or starts to wait without a limit.
+ *
+ * Pass `sendsId: false` if `act` ignores the ID, so that every submission is a new action.
  */
-export function onSubmit(form, act) {
-  /** The ID of each action whose outcome is unknown, by its fields. */
-  const openIds = new Map()
+export function onSubmit(form, act, { sendsId = true } = {}) {
+  /** The ID and time of each action whose outcome is unknown, by its fields. */
+  const openActions = new Map()
   let latest
 
   form.addEventListener('submit', async (event) => {
@@ -27,18 +30,20 @@ export function onSubmit(form, act) {
     const fields = Object.fromEntries([...new FormData(form, event.submitter)].map(trimmed))
     const key = JSON.stringify(fields)
     if (latest?.key === key && latest.trail.isWorking()) return
-    const isRetry = openIds.has(key)
-    const id = openIds.get(key) ?? crypto.randomUUID()
-    const closeId = () => openIds.get(key) === id && openIds.delete(key)
-    const trail = startTrail(form.querySelector('.trail'), closeId)
-    openIds.set(key, id)
+    const earlier = openActions.get(key)
+    const action = earlier ?? { id: crypto.randomUUID(), time: new Date() }
+    const close = () => openActions.get(key) === action && openActions.delete(key)
+    const trail = startTrail(form.querySelector('.trail'), earlier?.time, close)
+    if (sendsId) openActions.set(key, action)
     latest = { key, trail }
     try {
-      await act(fields, trail, id)
-      closeId()
+      await act(fields, trail, action.id)
+      close()
     } catch (error) {
       // The rejection of a retry, as by a rate limit, says nothing about the earlier attempt.
-      if (error.status < 500 && !isRetry && !trail.hasWaited()) closeId()
+      if (error.status < 500 && !earlier && !trail.hasWaited()) close()
+      // The form has loaded the current row. A retry would now get an outdated response.
+      if (error.status === 412) openActions.clear()
       trail.fail(error)
     }
     trail.end()
@@ -95,8 +100,11 @@ function trimmed([name, text]) {
   return [name, name === 'password' ? text : text.trim()]
 }
 
-/** Replaces the list, so that an earlier action that is still waiting cannot add to it. */
-function startTrail(previous, onStep) {
+/**
+ * Replaces the list, so that an earlier action that is still waiting cannot add to it. For a retry,
+ * `firstTriedAt` is the time of the first attempt.
+ */
+function startTrail(previous, firstTriedAt, onUnlimitedWait) {
   const list = previous.cloneNode()
   list.ariaBusy = 'true'
   list.dataset.waiting = 'Waiting for the response'
@@ -115,7 +123,10 @@ function startTrail(previous, onStep) {
     hasWaited: () => deadline !== undefined,
     /** Adds a step. `tone` is 'bad' if the record was rejected there. */
     passed(topic, text, tone = '') {
-      onStep()
+      if (firstTriedAt && list.children.length === 0) {
+        const time = firstTriedAt.toLocaleTimeString('en-GB')
+        add('retry', `This was a retry of your attempt at ${time}, and both count as one. Submit again for a new action.`)
+      }
       add(tone, Object.assign(document.createElement('code'), { textContent: topic }), ` ${text}`)
     },
     fail({ message }) {
@@ -129,6 +140,7 @@ function startTrail(previous, onStep) {
     async waitFor(what, read, timeoutMs = TIMEOUT_MS) {
       list.dataset.waiting = `Waiting for ${what}`
       deadline = Date.now() + timeoutMs
+      if (deadline === Infinity) onUnlimitedWait()
       while (list.isConnected && Date.now() < deadline) {
         const result = await read()
         if (result) return result

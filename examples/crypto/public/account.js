@@ -51,10 +51,12 @@ onSubmit(walletForm, async (fields) => {
   suggestAlarm()
 })
 
-onSubmit(transferForm, async ({ to, coin, amount }, trail, id) => {
+onSubmit(transferForm, async ({ to, coin, amount, action }, trail, id) => {
+  const isDeposit = action === 'deposit'
+  const route = isDeposit ? '/deposits' : '/transfers'
   // The gateway responds with 422 if the wallet service has rejected the transfer.
   const send = () =>
-    call('POST', '/transfers', { id, to, coin, amount: Number(amount) }).catch((error) => {
+    call('POST', route, { id, to, coin, amount: Number(amount) }).catch((error) => {
       if (error.status === 422) return error.result
       throw error
     })
@@ -69,12 +71,15 @@ onSubmit(transferForm, async ({ to, coin, amount }, trail, id) => {
   if (receipt.result !== 'done') {
     return trail.passed('receipts', `Rejected: ${receipt.result}.`, 'bad')
   }
-  trail.passed('receipts', `Done. Your balance is ${receipt.balance} ${coin}.`)
-  trail.passed('ledger', `−${amount} for you, +${amount} for ${to}.`)
+  const sender = isDeposit ? 'the bank' : 'you'
+  trail.passed('receipts', `Done. That left ${sender} with ${receipt.balance} ${coin}.`)
+  trail.passed('ledger', `−${amount} for ${sender}, +${amount} for ${to}.`)
   await refresh()
 })
 
-onSubmit(alarmForm, async (fields, trail) => {
+onSubmit(alarmForm, setAlarm, { sendsId: false })
+
+async function setAlarm(fields, trail) {
   const [coin, below] = [fields.coin, Number(fields.below)]
   const isMatch = (note) => note.pair.startsWith(`${coin}/`) && note.below === below
   const earlier = new Set(account.inbox.filter(isMatch).map(({ time }) => time))
@@ -84,7 +89,7 @@ onSubmit(alarmForm, async (fields, trail) => {
   const { exchange, price } = await trail.waitFor('such a price', findNew, Infinity)
   trail.passed('best-prices', `${exchange} offers ${money(price)}.`)
   trail.passed('inboxes', 'The alarm has arrived.')
-})
+}
 
 async function refresh() {
   try {
@@ -101,6 +106,7 @@ function show(latest) {
   document.querySelector('#closed').hidden = Boolean(account)
   document.querySelector('#opened').hidden = !account
   transferForm.querySelector('fieldset').disabled = !account?.wallet
+  document.querySelector('#deposit').hidden = account?.role !== 'admin'
   alarmForm.querySelector('fieldset').disabled = !account
   if (!account) return
 

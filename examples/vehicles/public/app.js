@@ -3,7 +3,7 @@
 import { ignoreRepeatedPresses } from '../../lib/actions.js'
 import { carView } from './car.js'
 import { carsView } from './cars.js'
-import { make, showError } from './elements.js'
+import { make, REFRESH_MS, showError } from './elements.js'
 import { logsView } from './logs.js'
 import { mapView } from './map.js'
 import { peopleView } from './people.js'
@@ -20,8 +20,10 @@ document
   .querySelector('footer')
   .append(...settings.notices.map(({ text }) => make('p', { className: 'notice' }, text)))
 
+const main = document.querySelector('main')
 const VIEWS = { Map: mapView, Cars: carsView, People: peopleView, Logs: logsView }
 
+/** Returns whether the view has loaded. */
 async function show() {
   const me = await api('GET', '/me')
   const isAtLeast = (role) => me.role === role || me.rolesBelow.includes(role)
@@ -45,16 +47,26 @@ async function show() {
   document.querySelector('nav').replaceChildren(...links)
 
   showError('')
-  // A change that has failed may have left a wrong value in the view.
-  const showAfterError = ({ message }) => show().then(() => showError(message))
   const context = { me, isAtLeast, show, showAfterError }
   const view = car ? carView(car, context) : VIEWS[current](context)
   const parts = await view.catch(({ message }) => {
     if (location.hash === hash) showError(message)
     return []
   })
-  if (location.hash === hash)
-    document.querySelector('main').replaceChildren(...parts.filter(Boolean))
+  if (location.hash === hash) main.replaceChildren(...parts.filter(Boolean))
+  return parts.length > 0
 }
-addEventListener('hashchange', show)
+
+/** A failed change may have left a wrong value in the view, so the view goes until it loads again. */
+async function showAfterError(error) {
+  const { hash } = location
+  const hasLoaded = await show().catch(() => false)
+  if (location.hash !== hash) return
+  if (hasLoaded) return showError(error.message)
+  main.replaceChildren()
+  showError(`${error.message} Waiting for the current values…`)
+  setTimeout(() => location.hash === hash && showAfterError(error), REFRESH_MS)
+}
+
+addEventListener('hashchange', () => show().then(() => scrollTo(0, 0)))
 void show()

@@ -1,7 +1,7 @@
 // Elements are built from nodes and strings, never from HTML, so user input cannot inject markup.
 import { onSubmit } from '../../lib/actions.js'
 
-const REFRESH_MS = 1000
+export const REFRESH_MS = 1000
 
 export function make(tag, properties, ...children) {
   const element = Object.assign(document.createElement(tag), properties)

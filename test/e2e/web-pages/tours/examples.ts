@@ -1,7 +1,7 @@
 // The tours of the examples' pages, as `samsa example run` serves them. They pass with and without
 // the optional servers Mosquitto and InfluxDB.
 import assert from 'node:assert/strict'
-import type { APIResponse, Locator, Page } from 'playwright-core'
+import type { APIResponse, Locator, Page, Route } from 'playwright-core'
 import { pageState } from '../../../../examples/lib/checks.js'
 import { poll } from '../../../support/until.ts'
 import { openWallet, printedKey } from '../../package/systems/crypto.ts'
@@ -34,7 +34,9 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     await retryAfterLostResponse(button(page, 'Register'), /api\/devices$/)
     await showsRows(page.getByRole('table'), { Car: /^car-51 Beetle/ })
     await auditView(page)
-    await page.getByRole('link', { name: 'car-01' }).click()
+    await page.evaluate('scrollTo(0, document.body.scrollHeight)')
+    await page.getByRole('link', { name: 'car-01' }).dispatchEvent('click')
+    await page.waitForFunction('scrollY === 0')
     await shows(main, /^car-01 · .* km\/h .*Oil life .*Suggestions \S.*Trips of car-01 .*Alerts/)
     await showsRows(page.getByRole('table').first(), {
       Start: /\d\d:\d\d:\d\d$/,
@@ -63,6 +65,7 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     await page.getByRole('button', { name: 'Log out' }).click()
     await logInOnPage(page, 'olga', await run.printed(/Password +(\S+)\s/))
     await stepOutdatedLimit(page)
+    await untickWhileDisconnected(page)
     await setLimits(page)
     await page.evaluate(`location.hash = 'Cars/car-04'`)
     await shows(page.getByRole('alert'), /device car-04 not found/)
@@ -106,7 +109,10 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     }
     await write('5 stars', 'I learned a lot from this course.')
     await retryAfterLostResponse(button(page, 'Post review'), /api\/reviews$/)
-    await shows(page.locator('.trail'), /^reviews Stored .* reviews-valid .* 4\.00 from 2 reviews/)
+    await shows(
+      page.locator('.trail'),
+      /^This was a retry .* reviews-valid .* 4\.00 from 2 reviews/,
+    )
     const old = JSON.stringify({ account: 'bob', course: 'Brewing', stars: 1, writtenAt: 0 })
     await fetch(await run.printed(/API +(http\S+)\s/), { method: 'POST', body: old })
     await showsRows(page.getByRole('table'), {
@@ -117,6 +123,14 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     await write('1 star', 'Better at www.example.com')
     await submitsOnce(button(page, 'Post review'), /api\/reviews$/)
     await shows(page.locator('.trail'), /^reviews Stored .* reviews-fraud Flagged: advertises/)
+
+    await write('3 stars', '')
+    await page.route(/verdict/, (route) => route.abort('aborted'), { times: 1 })
+    await button(page, 'Post review').click()
+    await shows(page.locator('.trail'), /^reviews Stored .* did not respond/)
+    await auditView(page)
+    await submitsOnce(button(page, 'Post review'), /api\/reviews$/)
+    await shows(page.locator('.trail'), /^This was a retry .* 3\.00 from 4 reviews/)
   }),
 
   'smart-meter': liveTour('smart-meter', async (page) => {
@@ -160,7 +174,13 @@ async function manageDevices(page: Page): Promise<void> {
   assert.deepEqual([kept.user, kept.speedLimit, await user.inputValue()], ['olga', 20, 'olga'])
   await user.selectOption('dan')
   await retryAfterLostResponse(button(page, 'Reassign'), /car-05$/)
-  await shows(page.locator('.trail'), /^devices car-05 belongs to dan, .* devices-valid/)
+  await shows(
+    page.locator('.trail'),
+    /^This was a retry .* car-05 belongs to dan, .* devices-valid/,
+  )
+  await repeatLostChange(button(page, 'Reassign'), (name) => user.selectOption(name), 'olga', 'dan')
+  await shows(page.locator('.trail'), /^devices car-05 belongs to olga/)
+  assert.equal((await (await callDevice(page, 'car-05')).json()).user, 'olga')
   await page.evaluate(`location.hash = 'Cars/car-51'`)
   await page.getByText('Trips of car-51').waitFor()
   // The first question is declined, and the second is accepted.
@@ -186,6 +206,38 @@ async function stepOutdatedLimit(page: Page): Promise<void> {
   for (let step = 0; step < 3; step++) await limit.press('ArrowUp')
   resolve()
   assert.equal(await poll(WAIT_MS, stored, (value) => value === 50), 50)
+}
+
+async function untickWhileDisconnected(page: Page): Promise<void> {
+  const isActive = page.getByLabel('car-02 is active')
+  const disconnect = (route: Route) => route.abort('aborted')
+  await page.route('**/api/**', disconnect)
+  await isActive.click()
+  await shows(page.getByRole('alert'), /Waiting for the current values/)
+  assert.equal(await isActive.count(), 0)
+  await page.unroute('**/api/**', disconnect)
+  assert.equal(await isActive.isChecked(), true)
+}
+
+/** Loses the response for the value `lost`, saves `other`, and then submits `lost` again. */
+async function repeatLostChange(
+  submit: Locator,
+  enter: (value: string) => Promise<unknown>,
+  lost: string,
+  other: string,
+): Promise<void> {
+  const trail = submit.page().locator('.trail')
+  await loseNextResponse(submit.page(), /api\/devices/)
+  for (const [value, result] of [
+    [lost, /The outcome is unknown/],
+    [other, /was changed elsewhere/],
+    [other, new RegExp(`^devices .*${other}`)],
+    [lost, new RegExp(`devices .*${lost}`)],
+  ] as const) {
+    await enter(value)
+    await submit.click()
+    await shows(trail, result)
+  }
 }
 
 /** Reads or changes a device as another tab of the same user would. */
@@ -230,7 +282,10 @@ async function setLimits(page: Page): Promise<void> {
   await page.locator('.block').last().hover({ force: true })
   await page.getByLabel('Speed limit').fill('190')
   await retryAfterLostResponse(button(page, 'Save limits'), /api\/devices/)
-  await shows(trail, /^devices 190 km\/h, in the city\./)
+  await shows(trail, /^This was a retry .* devices 190 km\/h, in the city\./)
+  const enterLimit = (limit: string) => page.getByLabel('Speed limit').fill(limit)
+  await repeatLostChange(button(page, 'Save limits'), enterLimit, '180', '170')
+  assert.equal((await (await callDevice(page, moving!)).json()).speedLimit, 180)
 }
 
 async function useWallets(page: Page, run: Run): Promise<void> {
@@ -243,7 +298,10 @@ async function useWallets(page: Page, run: Run): Promise<void> {
   await openWallet(page, `ANN='X-Api-Key: ${ann}'`)
   await shows(form('Wallet'), /ann, trader .*BTC 100 ETH 0/)
   await retryAfterLostResponse(button(page, 'Send'), /api\/transfers$/)
-  await shows(form('Send'), /transfers Stored .* receipts Done.* 70 BTC.* ledger −30 for you/)
+  await shows(
+    form('Send'),
+    /a retry .* transfers Stored .* receipts Done.* 70 BTC.* ledger −30 for you/,
+  )
   await page.getByLabel('Amount').fill('71')
   await submitsOnce(button(page, 'Send'), /api\/transfers$/)
   await shows(form('Send'), /receipts Rejected: not enough money/)
@@ -267,6 +325,12 @@ async function useWallets(page: Page, run: Run): Promise<void> {
   await page.getByRole('button', { name: 'Forget key' }).click()
   await openWallet(page, admin)
   await shows(form('Wallet'), /admin, admin .*BTC 30 .*LTC 0$/)
+  await retryAfterLostResponse(button(page, 'Deposit from the bank'), /api\/deposits$/)
+  await shows(form('Send'), /a retry .* −30 for the bank, \+30 for admin/)
+  await shows(form('Wallet'), /BTC 60 /)
+  await submitsOnce(button(page, 'Deposit from the bank'), /api\/deposits$/)
+  await shows(form('Send').locator('.trail'), /^transfers Stored/)
+  await shows(form('Wallet'), /BTC 90 /)
   await shows(page.locator('#pairs'), /naive/)
 }
 
