@@ -364,6 +364,19 @@ test.each([
   expect(obstacleOf(steps[1], progressOf(steps[1].checks, view), view)).toMatch(hint)
 })
 
+test.each([
+  [0, ['write "2 euros" with key cofee']],
+  [1, ['write "1 euro" with key coffee']],
+  [1, ['write "1 euro" with key coffee', 'write "1 euro" with key tea']],
+  [2, ['delete key coffee', 'write "4 euros" with key coffee']],
+  [2, ['write "4 euros" with key tea']],
+])('after %i steps of lesson 6, the hint after %j is to restart', async (done, lines) => {
+  const { steps, view, act } = await lessonAfter('06', done)
+  for (const line of lines) await act(line, 5000)
+  const hint = obstacleOf(steps[done], progressOf(steps[done].checks, view), view)
+  expect(hint).toMatch(/Restart this step/)
+})
+
 test('a shrinking lag counts as progress before its check is true', async () => {
   const { view, act, pass } = await lessonAfter('13', 1)
   const checks = ['group shop has a lag of 0 or less']
@@ -386,6 +399,7 @@ test.each([
   ['01', 4, each('juice', 'soup', 'bread'), /own batch/, ['write "juice", "soup" at once']],
   ['02', 1, each('cake'), /without a key.*the key anna/, ['write "cake" with key anna']],
   ['02', 1, ['write "cake" with key Anna'], /key Anna.*key anna/, ['write "cake" with key anna']],
+  ['06', 1, each('1 euro'), /without a key.*the key tea/, ['write "1 euro" with key tea']],
   ['08', 4, ['write "tea" with acks=1'], /acks=1.*needs acks=all/, ['write "tea" with acks=all']],
   [
     '06',

@@ -44,9 +44,8 @@ export function MessageView({ player }: { readonly player: Player }) {
             // The worker runs ahead of the picture, and may have delivered the message already.
             if ((message.due ?? Infinity) <= run.recording.end) player.seek(player.time)
             player.act({ do: 'lose', message: message.id }, run)
-            // If the message was in the past, the action has branched a new run.
-            player.selected = { run: player.run, message }
-            player.changed()
+            // On a small screen, the panel would cover the retry.
+            close()
           }}
         >
           {t`Drop message`}

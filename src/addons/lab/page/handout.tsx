@@ -4,12 +4,12 @@ import { TERMS } from '../../ui/terms.ts'
 import { checkText } from '../check-text.ts'
 import { t, translated } from '../language.ts'
 import type { Lesson, Step } from '../lesson.ts'
+import { numberedTitle, numberOfLesson } from '../library.ts'
 import './handout.css'
 import { inline, Paragraph, termsIn } from './lesson-text.tsx'
 
 interface Sheet {
-  /** The lesson's number in the lesson list. */
-  readonly number: number
+  readonly name: string
   readonly lesson: Lesson
 }
 
@@ -20,9 +20,9 @@ interface HandoutProps {
 }
 
 export function Handout({ sheets, lacked }: HandoutProps) {
-  const answers = sheets.flatMap(({ number, lesson }) =>
+  const answers = sheets.flatMap(({ name, lesson }) =>
     lesson.steps.flatMap((step, i) =>
-      step.answer === '' ? [] : [{ step, at: `${number}.${i + 1}` }],
+      step.answer === '' ? [] : [{ step, at: stepLabel(name, i) }],
     ),
   )
   return (
@@ -32,7 +32,7 @@ export function Handout({ sheets, lacked }: HandoutProps) {
       </button>
       {lacked !== undefined && <p class="notice warn">{t`Lesson “${lacked}” was not found.`}</p>}
       {sheets.map((sheet) => (
-        <LessonSheet key={sheet.number} {...sheet} />
+        <LessonSheet key={sheet.name} {...sheet} />
       ))}
       {answers.length > 0 && (
         <article>
@@ -51,17 +51,19 @@ export function Handout({ sheets, lacked }: HandoutProps) {
   )
 }
 
-function LessonSheet({ number, lesson }: Sheet) {
+function stepLabel(name: string, index: number): string {
+  return `${numberOfLesson(name) ?? name}.${index + 1}`
+}
+
+function LessonSheet({ name, lesson }: Sheet) {
   const texts = lesson.steps.flatMap(({ text, question }) => [...text, question])
   const words = [...new Set(texts.flatMap(termsIn))]
   return (
     <article>
-      <h1>
-        {number}. {lesson.title}
-      </h1>
+      <h1>{numberedTitle(name, lesson.title)}</h1>
       <p class="about">{inline(lesson.about)}</p>
       {lesson.steps.map((step, i) => (
-        <StepSection key={i} step={step} at={`${number}.${i + 1}`} />
+        <StepSection key={i} step={step} at={stepLabel(name, i)} />
       ))}
       {words.length > 0 && (
         <dl class="words" aria-label={t`Glossary`}>

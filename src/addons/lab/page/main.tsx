@@ -24,8 +24,8 @@ async function open(library: Library, root: HTMLElement): Promise<void> {
   const language = bestLanguage(library, [urlOptions.language, bookmarks.now.language])
   setPageLanguage(library, language)
   if (urlOptions.form === 'handout') {
-    const all = library.lessons.map((lesson, i) => {
-      return { number: i + 1, lesson: inLanguage(lesson, language) }
+    const all = library.lessons.map((lesson) => {
+      return { name: lesson.name, lesson: inLanguage(lesson, language) }
     })
     const wanted = all[indexOfLesson(library, urlOptions.lesson ?? '')]
     document.documentElement.dataset['theme'] = 'light'

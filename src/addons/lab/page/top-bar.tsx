@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks'
 import { Beetle } from '../../ui/beetle.tsx'
 import { ThemeButton } from '../../ui/theme-button.tsx'
 import { t } from '../language.ts'
+import { numberedTitle } from '../library.ts'
 import { Choice } from './choice.tsx'
 import type { Course } from './course.ts'
 import { toggleFullScreen } from './full-screen.ts'
@@ -33,7 +34,7 @@ export function TopBar({ course, toggleGlossary }: BarProps) {
       >
         {lessons.map((lesson, i) => (
           <option key={lesson.name} value={i}>
-            {i + 1}. {inLanguage(lesson, course.language).title}
+            {numberedTitle(lesson.name, inLanguage(lesson, course.language).title)}
             {finished.includes(lesson.name) && ' ✓'}
           </option>
         ))}

@@ -1,10 +1,20 @@
 // The tour of the lab, as `samsa learn` serves it: lessons, the sandbox, the menus and the handout.
 import assert from 'node:assert/strict'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
 import type { Page } from 'playwright-core'
 import { poll } from '../../../support/until.ts'
 import type { Visitor } from '../visitor.ts'
-import { audit, auditFully, auditStyles, shows, switchThemes, WAIT_MS, WIDE } from './audit.ts'
+import {
+  audit,
+  auditFully,
+  auditStyles,
+  NARROW,
+  shows,
+  switchThemes,
+  WAIT_MS,
+  WIDE,
+} from './audit.ts'
 import { actsOnce, doubleClick, formsActOnce } from './forms.ts'
 import { expectOffsetsOfCluster, share } from './lab-cluster.ts'
 import type { Setting } from './tour.ts'
@@ -14,7 +24,7 @@ const SOURCE = 'src/addons/lab/page'
 /** The actions of all forms, in the order in which `useSandbox` submits them. */
 const FORMS = ['write', 'consume', 'create', 'set', 'grow', 'seek', 'tune', 'stream', 'find']
 
-export async function labTour({ start, visit }: Setting): Promise<void> {
+export async function labTour({ start, visit, scratch }: Setting): Promise<void> {
   const run = await start('learn', '--no-open', '--port=0')
   const visitor = await visit(await run.printed(/lab +(http\S+)\s/))
   const { page } = visitor
@@ -22,6 +32,7 @@ export async function labTour({ start, visit }: Setting): Promise<void> {
   await auditStyles(page, SOURCE, 'src/addons/ui')
   await followLesson(visitor)
   await pressShortcuts(visitor)
+  await dropResponseOnPhone(visitor)
   await useSandbox(visitor)
   await useMenus(visitor)
   await useKeyboard(visitor)
@@ -32,6 +43,38 @@ export async function labTour({ start, visit }: Setting): Promise<void> {
   await visitor.open('/?lang=en&handout')
   await shows(page.locator('.handout'), /Consumer groups/)
   await audit(page)
+
+  const own = path.join(scratch, 'shop.md')
+  writeFileSync(own, '# Our shop\ntopic: orders\n\n## Look\nask: Who leads?\nanswer: Node 1.\n')
+  const url = await (await start('learn', own, '--no-open', '--port=0')).printed(/lab +(http\S+)\s/)
+  await page.goto(url)
+  await shows(page.locator('[name="lesson"]'), /^Our shop 1\. .* 3\. Consumer groups/)
+  await page.goto(new URL('/?handout', url).href)
+  await shows(page.locator('.handout'), /Our shop .* 3\. Consumer groups .* shop\.1 Who leads/)
+}
+
+async function dropResponseOnPhone(visitor: Visitor): Promise<void> {
+  const { page } = visitor
+  await page.setViewportSize(NARROW)
+  await visitor.open('/?lesson=21&step=1')
+  await ready(page)
+  await speedUp(page)
+  await page.selectOption('[name="acks"]', '1')
+  await page.click('[data-act="write"]')
+  await page.locator('.writes .good').waitFor()
+  await pause(page)
+  const response = page.locator('.message.reply[title^="Produce"]')
+  while ((await response.count()) === 0) await page.click('[data-act="back"]')
+  await page.keyboard.press('Tab')
+  await response.focus()
+  const outline = "getComputedStyle(document.querySelector('.message:focus span')).outlineStyle"
+  assert.equal(await page.evaluate(outline), 'solid')
+  await page.keyboard.press('Enter')
+  await visitor.button('Drop message')
+  await page.locator('.side').waitFor({ state: 'detached' })
+  await page.locator('.lesson[data-done="true"]').waitFor()
+  await page.getByRole('button', { name: 'Next step' }).click()
+  await page.setViewportSize(WIDE)
 }
 
 async function followLesson(visitor: Visitor): Promise<void> {
