@@ -36,7 +36,14 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     await auditView(page)
     await page.evaluate('scrollTo(0, document.body.scrollHeight)')
     await page.getByRole('link', { name: 'car-01' }).dispatchEvent('click')
-    await page.waitForFunction('scrollY === 0')
+    assert.equal(
+      await poll(
+        WAIT_MS,
+        () => page.evaluate('scrollY'),
+        (y) => y === 0,
+      ),
+      0,
+    )
     await shows(main, /^car-01 · .* km\/h .*Oil life .*Suggestions \S.*Trips of car-01 .*Alerts/)
     await showsRows(page.getByRole('table').first(), {
       Start: /\d\d:\d\d:\d\d$/,

@@ -25,7 +25,11 @@ export async function actsOnce(button: Locator): Promise<void> {
     assert.ok(count >= least && count <= 1, `${gesture} pressed "${name}" ${count} times`)
   }
   const field = button.locator('xpath=ancestor::form').locator(TEXT_FIELDS).first()
-  const isSubmit = await button.evaluate((element) => element.type === 'submit')
+  // Enter in a field presses the form's first submit button.
+  const isSubmit = await button.evaluate(
+    (element) =>
+      [...(element.form?.elements ?? [])].find(({ type }) => type === 'submit') === element,
+  )
   for (const [gesture, keys] of Object.entries(KEY_GESTURES)) {
     await pressKeys(button, keys)
     await check(gesture)

@@ -64,7 +64,8 @@ async function dropResponseOnPhone(visitor: Visitor): Promise<void> {
   await page.locator('.writes .good').waitFor()
   await pause(page)
   const response = page.locator('.message.reply[title^="Produce"]')
-  while ((await response.count()) === 0) await page.click('[data-act="back"]')
+  for (let i = 0; i < 5 && (await response.count()) === 0; i++)
+    await page.click('[data-act="back"]')
   await page.keyboard.press('Tab')
   await response.focus()
   const outline = "getComputedStyle(document.querySelector('.message:focus span')).outlineStyle"
