@@ -47,9 +47,9 @@ export async function labTour({ start, visit, scratch }: Setting): Promise<void>
   const own = path.join(scratch, 'shop.md')
   writeFileSync(own, '# Our shop\ntopic: orders\n\n## Look\nask: Who leads?\nanswer: Node 1.\n')
   const url = await (await start('learn', own, '--no-open', '--port=0')).printed(/lab +(http\S+)\s/)
-  await page.goto(url)
+  await page.goto(new URL('/?lang=en', url).href)
   await shows(page.locator('[name="lesson"]'), /^Our shop ✓ 1\. .* 3\. Consumer groups/)
-  await page.goto(new URL('/?handout', url).href)
+  await page.goto(new URL('/?lang=en&handout', url).href)
   await shows(page.locator('.handout'), /Our shop .* 3\. Consumer groups .* shop\.1 Who leads/)
 }
 
