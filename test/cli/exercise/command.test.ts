@@ -80,7 +80,7 @@ describe('samsa exercise start', () => {
       ([, text]) =>
         text
           .toString()
-          .replaceAll(/- run: .*|^ +timeout \d+ /gm, '')
+          .replaceAll(/- run: .*|^ +timeout --foreground \d+ /gm, '')
           .match(/[^`\n]*samsa(?= (exercise|learn|log) )/g) ?? [],
     )
     expect(new Set(programs)).toEqual(new Set(['/clone/bin/samsa']))
