@@ -37,12 +37,14 @@ export function checkExercise(
       const failure = await runScenario(exercise, trial)
       const events = failure ? relevantEvents(trial.events, failure.id) : []
       await trial.end()
+      // A stopped check must not overwrite the timeline of an earlier failure.
+      const hasTimeline = failure !== undefined && failure !== INTERRUPTED
       return {
         exercise: exercise.name,
         ...verdictOf(failure),
         events,
         output: failure ? output : [],
-        timeline: failure ? await saveTimeline(trial, exercise, failure, options) : null,
+        timeline: hasTimeline ? await saveTimeline(trial, exercise, failure, options) : null,
         durationMs: Math.round(context.clock.monotonic() - startedAt),
       }
     } finally {

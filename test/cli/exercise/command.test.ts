@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { pause, systemClock } from '../../../base/clock.ts'
@@ -168,6 +168,20 @@ describe('samsa exercise check', () => {
       pause: () => pause(1),
     })
     expect(JSON.parse(out).reason).toBe('never-connected')
+  })
+
+  test('keeps the timeline of an earlier failure on Ctrl-C', async () => {
+    const program = path.resolve('test/e2e/exercises/programs/solutions.mjs')
+    const timeline = path.join(temporaryFolder(), 'timeline.html')
+    writeFileSync(timeline, 'earlier')
+    const stop = Promise.withResolvers<string>()
+    const error = (text) => text.includes('Samsa rejected') && stop.resolve('SIGINT')
+    const more = { error, stopSignal: () => stop.promise, environment: process.env }
+    const command = [process.execPath, program, 'ordered-events', 'right']
+    const words = ['check', 'ordered-events', '--json', '--timeline', timeline, '--', ...command]
+    const { out } = await samsa(words, more)
+    expect(JSON.parse(out)).toMatchObject({ reason: 'interrupted', timeline: null })
+    expect(readFileSync(timeline, 'utf8')).toBe('earlier')
   })
 
   test('ends the program and its children on Ctrl-C', async () => {
