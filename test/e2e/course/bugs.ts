@@ -9,6 +9,8 @@ const FRAMES = 'const frame of readFrames(socket, MAX_FRAME_BYTES)) {'
 const RESPONSE = 'const response = await this.#respond(frame)'
 const TRUNCATE = 'await this.#truncate(peer)'
 const YIELD = 'await new Promise((r) => setImmediate(r))'
+const sleepLoop = (ms: number) =>
+  `for (const end = Date.now() + timeoutMs; !isReady() && Date.now() < end;) await new Promise((r) => setTimeout(r, Math.min(${ms}, end - Date.now()))); return`
 
 // prettier-ignore
 export const BUGS: Record<string, Bug> = {
@@ -47,8 +49,11 @@ export const BUGS: Record<string, Bug> = {
     ['produce', /const \[batch\] = .*/, "const batch = new (require('samsa/protocol').BatchView)(records)"]],
   'no-long-poll': [2, 'wrong-response: before maxWaitMs', ['fetch', 'hasResult, maxWaitMs', 'hasResult, 0']],
   'never-wakes-up': [2, 'hung: wake up', ['partition', 'this.#purgatory.notify()', '']],
-  'sleeps-in-a-loop': [2, 'wrong-response: Do not sleep',
-    ['purgatory', 'if (isReady()) return', 'for (const end = Date.now() + timeoutMs; !isReady() && Date.now() < end;) await new Promise((r) => setTimeout(r, Math.min(500, end - Date.now()))); return']],
+  'sleeps-in-a-loop': [2, 'wrong-response: Do not sleep', ['purgatory', 'if (isReady()) return', sleepLoop(500)]],
+  'sleeps-with-nagle': [2, 'wrong-response: Do not sleep',
+    ['purgatory', 'if (isReady()) return', sleepLoop(300)],
+    ['server', 'noDelay: true', 'noDelay: false'],
+    ['server', 'socket.write(response, resolve)', 'socket.write(response.subarray(0, 4), () => socket.write(response.subarray(4), resolve))']],
   'wakes-up-by-timer': [2, 'wrong-response: Do not sleep',
     ['purgatory', 'notify(): void {', 'timer = setInterval(() => this.tick(), 500); notify() {} tick() {']],
   'responses-overtake': [2, 'wrong-response: keep the order',

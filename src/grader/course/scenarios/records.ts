@@ -306,15 +306,16 @@ async function longPolling({ run, cluster, orders }: Setup): Promise<void> {
 async function expectPromptWakeUps(cluster: Cluster, orders: Orders, end: number): Promise<void> {
   const { run } = cluster
   run.note('A consumer kept fetching from the end, and a producer wrote while each Fetch waited')
-  const other = cluster.connect(1)
   let lateCount = 0
   for (let round = 0; round - lateCount < PROMPT_WAKE_UPS_TO_PASS; round++) {
     const pending = orders.sendFetch(1, end + round, { maxWaitMs: LONG_MS })
     await run.pause(SETTLE_MS)
-    await other.send(Produce, orders.produceRequest('b')).response()
+    // Each request has its own connection. On a used one, Nagle's algorithm can delay every
+    // response by 40 ms, which would hide a short sleep.
+    await cluster.call(1, Produce, orders.produceRequest('b'))
     await run.until(pending.hasResponse, LATE_MS)
     for (let i = 0; i < LATE_REQUESTS && !pending.hasResponse(); i++) {
-      await other.send(ApiVersions, {}).response()
+      await cluster.call(1, ApiVersions, {})
     }
     if (!pending.hasResponse()) lateCount++
     await pending.response()
