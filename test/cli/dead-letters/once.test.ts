@@ -318,7 +318,7 @@ test("waits for an earlier run's write that is not yet replicated", async () => 
 test('does not write what it has prepared once it has lost its lock', async () => {
   const { harness, fail, values, start, sendBack } = await sceneOf()
   await fail('a')
-  // The first run stands still from the moment at which it asks for a producer ID.
+  // The first run hangs from the moment at which it asks for a producer ID.
   const state = { held: undefined as (() => void)[] | undefined, isResumed: false }
   const connect = (address, events, connected) =>
     harness.network.connect(address, events, (socket) => {
