@@ -132,6 +132,9 @@ export const consumeDeclaration = {
   aliases: CONSUME_ALIASES,
 } as const satisfies CommandDeclaration
 
+/** Decoded records are large, so fewer than usual are read at a time and survive a collection. */
+const PRINTED_RECORDS = 1024
+
 type Options = Arguments<typeof consumeDeclaration>['options']
 
 export async function consume(context: CommandContext, words: readonly string[]): Promise<number> {
@@ -304,6 +307,7 @@ async function printRecords(
     codecs: new Codecs(),
     asViews: true,
     byTime: true,
+    fetching: { stepRecords: PRINTED_RECORDS },
     from,
     ...(isKnown && range.options),
     follow,

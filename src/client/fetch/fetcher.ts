@@ -35,6 +35,8 @@ export interface FetcherOptions extends LookupOptions {
   readonly fetchMaxBytes?: number | undefined
   /** The same limit for each partition (max.partition.fetch.bytes). Default: 1 MiB. */
   readonly partitionMaxBytes?: number | undefined
+  /** The most records that one `step` returns. Default: 4,096. */
+  readonly stepRecords?: number
   /** How often metadata is refreshed even though nothing fails (metadata.max.age.ms). */
   readonly metadataMaxAgeMs?: number
   /**
@@ -94,7 +96,7 @@ const MAX_BUFFERED_RESPONSES = 2
 /** The maximum size of the keys, values and headers that one `step` returns. */
 const STEP_BYTES = 8 * 1024 * 1024
 /** More records would survive a garbage collection, which then has to copy them. */
-const STEP_RECORDS = 1024
+const STEP_RECORDS = 4096
 
 export class Fetcher {
   readonly #client: Client
@@ -290,7 +292,7 @@ export class Fetcher {
   step(asViews = false): PolledPartition[] {
     const first = [...this.#states.values()].find(hasBuffered)
     const budget = {
-      records: STEP_RECORDS,
+      records: this.#options.stepRecords ?? STEP_RECORDS,
       bytes: STEP_BYTES,
       isEmpty: true,
       isStepwise: true,
