@@ -126,6 +126,8 @@ export const TESTING: readonly Stage[] = [
     command: tsx('test/e2e/frameworks/main.ts'),
     short: tsx('test/e2e/frameworks/main.ts --short'),
     sources: [
+      'src/addons/dead-letters/',
+      'src/cli/dead-letters/',
       'src/addons/console/*',
       'src/diagnostics/consumers/',
       'src/diagnostics/findings/',

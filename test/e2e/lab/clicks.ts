@@ -133,7 +133,6 @@ async function doToGroup(act: Extract<Action, { readonly do: 'tune' | 'rewind' |
 async function lose() {
   await click('.message.reply[title^="Produce"]')
   await press('lose')
-  await click('.details [data-act="close"]')
   await press('play')
 }
 
