@@ -8,7 +8,8 @@ import {
   TransactionalProducer,
 } from '../../src/client/index.ts'
 import type { Network } from '../../src/net/network.ts'
-import { BrokerHarness } from '../support/broker-harness.ts'
+import { BrokerHarness, DATA } from '../support/broker-harness.ts'
+import { createTopic } from '../support/requests.ts'
 import { clientOf, passing } from '../support/broker-client.ts'
 
 const [PRODUCE, ADD_PARTITIONS, END_TXN] = [0, 24, 26]
@@ -171,4 +172,18 @@ describe.each([
     await pass(producer.abort())
     expect(await committed()).toEqual(['', undefined])
   })
+})
+
+test('learns from an offset commit that the cluster has lost its data', async () => {
+  const harness = await BrokerHarness.start({ set: ['transaction.state.log.num.partitions=1'] })
+  const client = await clientOf(harness)
+  const opening = TransactionalProducer.open({ client, transactionalId: 'x' })
+  const producer = await passing(harness, opening)
+  await harness.stop()
+  harness.memory.rename(DATA, '/lost')
+  await harness.start()
+  createTopic(harness.link(), 't')
+  await expect(passing(harness, producer.sendOffsets('g', OFFSET, NOBODY))).rejects.toThrow(
+    'INVALID_PRODUCER_ID_MAPPING',
+  )
 })

@@ -232,10 +232,7 @@ export class TransactionalProducer {
   #newProducer(): Producer {
     const onRetriableError = (error: Error | null): void => {
       this.#options.onRetriableError?.(error)
-      if (!hasCode(error, errors.NOT_ENOUGH_REPLICAS)) return
-      // A cluster that has lost its data responds like this until a lookup creates a coordinator.
-      this.#coordinator.invalidate()
-      this.#coordinator.find().catch(() => undefined)
+      if (hasCode(error, errors.NOT_ENOUGH_REPLICAS)) this.#findCoordinatorAgain()
     }
     return new Producer(
       { ...this.#options, client: this.#client, acks: -1, onRetriableError },
@@ -252,6 +249,15 @@ export class TransactionalProducer {
         },
       },
     )
+  }
+
+  /**
+   * A cluster that has lost its data cannot verify writes or offsets until a lookup creates the
+   * transaction coordinator. It responds with NOT_ENOUGH_REPLICAS or COORDINATOR_NOT_AVAILABLE.
+   */
+  #findCoordinatorAgain(): void {
+    this.#coordinator.invalidate()
+    this.#coordinator.find().catch(() => undefined)
   }
 
   #producerFields(): ProducerIdAndEpoch & { readonly transactionalId: string } {
@@ -394,6 +400,8 @@ export class TransactionalProducer {
         if (!isRetriableError(error) || client.clock.monotonic() >= deadline) throw error
         const isConcurrent = hasCode(error, errors.CONCURRENT_TRANSACTIONS)
         if (!isConcurrent) coordinator.invalidate()
+        if (coordinator !== this.#coordinator && hasCode(error, errors.COORDINATOR_NOT_AVAILABLE))
+          this.#findCoordinatorAgain()
         await client.sleep(isConcurrent ? CONCURRENT_TXN_RETRY_MS : backoff.failed(error))
       }
     }
