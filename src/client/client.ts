@@ -396,10 +396,6 @@ export class Client {
     return this.retry(attempt, { isRetriable })
   }
 
-  get bootstrapAddresses(): readonly Address[] {
-    return this.#options.bootstrap
-  }
-
   get target(): CommandTarget {
     return this.#options.target ?? { bootstrap: this.#options.bootstrap }
   }

@@ -28,7 +28,7 @@ beforeAll(async () => {
 function newSession(): ClusterSession {
   const { cluster, admin } = harness
   return new ClusterSession({
-    bootstrap: admin.bootstrapAddresses,
+    bootstrap: admin.target.bootstrap,
     network: cluster.wires.shared,
     clock: cluster.clock,
     random: seededRandom(1),
