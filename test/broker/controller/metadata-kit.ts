@@ -7,11 +7,11 @@ import type { CallKind, ResponseTo, RequestTo } from '../../../src/broker/contro
 import { openIdentity, type OpenedIdentity } from '../../../src/broker/controller/format.ts'
 import type { ImageDelta, MetadataImage } from '../../../src/broker/controller/image.ts'
 import { ALL_PERMISSIONS } from '../../../src/broker/controller/active-controller.ts'
-import {
-  Metadata,
-  type MetadataOptions,
-  type ResumableLog,
-} from '../../../src/broker/controller/metadata.ts'
+import { Metadata } from '../../../src/broker/controller/metadata.ts'
+import type {
+  MetadataOptions,
+  ResumableLog,
+} from '../../../src/broker/controller/metadata-options.ts'
 import { snapshotRecords } from '../../../src/broker/controller/snapshot-records.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'

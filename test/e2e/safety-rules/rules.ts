@@ -35,7 +35,7 @@ const byShortRuns = { found: ['test/simulation/groups.test.ts'], seeds: '1-240' 
 const durability: readonly Rule[] = [
   {
     name: "durability: a metadata snapshot has its last record's epoch",
-    file: 'src/broker/controller/metadata.ts',
+    file: 'src/broker/controller/metadata-publisher.ts',
     text: 'this.#raft.log.epochAt(highWatermark - 1)',
     broken: 'this.#raft.leaderEpoch()',
     found: ['test/broker/controller/follower-snapshot.test.ts'],
