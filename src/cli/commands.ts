@@ -352,7 +352,7 @@ export async function runCommand(
     if (takenPort?.holder !== undefined)
       log(`Port ${takenPort.port} is held by ${takenPort.holder}.\n`)
     const { message, exitCode, kind } = error
-    context.tellLauncher?.({ failure: { message, exitCode, kind, takenPort } })
+    context.tellLauncher({ failure: { message, exitCode, kind, takenPort } })
     return exitCode
   }
 }

@@ -1,17 +1,21 @@
 // A `CommandContext` for tests. Files are in memory, output is captured, and the test supplies
-// input and signals.
+// input and signals. It has no terminal and no launcher, and opens no socket or port itself.
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
-import type { CommandContext } from '../../src/cli/shared/context.ts'
+import type { BrokerDetails, CommandContext } from '../../src/cli/shared/context.ts'
+import { WITHOUT_PROCESS } from '../../src/cli/shared/without-process.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
 import { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
 import { parentOf } from '../../storage/fs/path.ts'
 import { writeFile } from '../../storage/fs/whole-file.ts'
+import { fakeMachine } from './fake-machine.ts'
 
 export interface FakeContext extends CommandContext {
   readonly printed: { out: string; error: string }
   readonly signal: (name: string) => void
   readonly addFile: (path: string, text: string) => void
+  /** Resolves with the details of the broker of `samsa start` when it is ready. */
+  readonly started: () => Promise<BrokerDetails>
 }
 
 export function fakeContext(more: Partial<CommandContext> = {}): FakeContext {
@@ -22,7 +26,10 @@ export function fakeContext(more: Partial<CommandContext> = {}): FakeContext {
   const stopped = new Promise<string>((resolve) => {
     signal = resolve
   })
+  const ready = Promise.withResolvers<void>()
+  let control: (request: unknown) => Promise<unknown>
   return {
+    ...WITHOUT_PROCESS,
     program: 'bin/samsa',
     programAnywhere: '/clone/bin/samsa',
     environment: {},
@@ -41,16 +48,21 @@ export function fakeContext(more: Partial<CommandContext> = {}): FakeContext {
     log: (text) => {
       printed.out += text
     },
-    flushed: () => Promise.resolve(),
     error: (text) => {
       printed.error += text
     },
-    input: async function* () {},
+    ready: () => ready.resolve(),
+    serveRequests: async (_, handle) => {
+      control = handle
+      return { isReachable: () => true, close: () => undefined }
+    },
+    machine: fakeMachine(more.fs ?? fs),
+    openConsole: async ({ port }) => ({ port: port || 8092, close: () => undefined }),
     run: () => Promise.reject(new Error('This command needs run(): pass one to fakeContext()')),
-    programs: async () => ({ behind: async () => [], isRunning: async () => false }),
     stopSignal: () => stopped,
     printed,
     signal,
+    started: () => ready.promise.then(() => control({ name: 'status' }) as Promise<BrokerDetails>),
     addFile(path, text) {
       fs.mkdir(parentOf(path))
       writeFile(fs, path, Buffer.from(text))

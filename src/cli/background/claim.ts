@@ -52,7 +52,7 @@ export async function claimSocket(
     ? "run 'samsa start' in the foreground, or move the project to a local disk"
     : undefined
   const listen = () =>
-    serveRequests!(brokerChannel(directory), handle, advice, remedy).catch((error: unknown) => {
+    serveRequests(brokerChannel(directory), handle, advice, remedy).catch((error: unknown) => {
       const isInUse = error instanceof StartFailure && codeOf(error.cause) === 'EADDRINUSE'
       throw isInUse ? withKind({ name: 'control-socket-taken' }, error) : error
     })

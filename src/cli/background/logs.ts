@@ -88,8 +88,8 @@ function lastLines(text: string, count: number): string {
 }
 
 async function follow(context: CommandContext, reader: LogReader): Promise<void> {
-  const closed = context.outputClosed?.().then(() => 'output closed')
-  const stopped = Promise.race([context.stopSignal(), ...(closed ? [closed] : [])])
+  const closed = context.outputClosed().then(() => 'output closed')
+  const stopped = Promise.race([context.stopSignal(), closed])
   while ((await Promise.race([stopped, context.pause(POLL_INTERVAL_MS)])) === undefined) {
     const text = reader.read()
     if (text !== '') context.out(text)

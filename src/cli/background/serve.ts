@@ -37,6 +37,8 @@ const SOCKET_CHECK_MS = 1000
 
 export interface ServedBroker extends Claimant, Pick<Launch, 'words'> {
   readonly dataDirectory: string
+  /** Whether other commands may find the broker. If not, it has neither a socket nor a record. */
+  readonly isListed: boolean
   readonly settings: () => Promise<Launch['settings']>
   /** Runs the broker in this process until it stops, and resolves with the exit code. */
   readonly run: (context: CommandContext, registration: Registration) => Promise<number>
@@ -85,15 +87,14 @@ class BrokerServer {
   constructor(context: CommandContext, broker: ServedBroker) {
     this.#context = context
     this.#broker = broker
-    this.#workingDirectory = context.machine?.absolute('.') ?? '.'
-    this.#dataDirectory = context.machine?.absolute(broker.dataDirectory) ?? broker.dataDirectory
+    this.#workingDirectory = context.machine.absolute('.')
+    this.#dataDirectory = context.machine.absolute(broker.dataDirectory)
   }
 
   async run(): Promise<{ readonly exitCode: number; readonly next: NextStart | undefined }> {
     const context = this.#context
-    const { directory, dataDirectory, isForeground, inMemory, isDeclared } = this.#broker
-    if (context.serveRequests !== undefined)
-      this.#access = isForeground ? await this.#tryToClaim() : await this.#claim()
+    const { directory, dataDirectory, isForeground, inMemory, isDeclared, isListed } = this.#broker
+    if (isListed) this.#access = isForeground ? await this.#tryToClaim() : await this.#claim()
     this.#recordPresence()
     // A broker notices the removal of the directory that has its data itself.
     const hasData = !inMemory && isSamePath(directory, dataDirectory)
@@ -238,9 +239,9 @@ class BrokerServer {
   }
 
   /** Commands act when they see this state, so the banner must be in the log by now. */
-  #announce(responses: Parameters<NonNullable<CommandContext['ready']>>[0]): void {
+  #announce(responses: Parameters<CommandContext['ready']>[0]): void {
     if (this.#state === 'starting') this.#state = 'running'
-    this.#context.ready?.(responses)
+    this.#context.ready(responses)
   }
 
   #isRecorded(): boolean {

@@ -43,7 +43,7 @@ export async function status(context: CommandContext, words: readonly string[]):
   const { options } = parseArguments(statusDeclaration, words)
   const directory = await selectedDirectory(context, options['data-dir'])
   const found = await statusOf(context, directory)
-  const absolute = context.machine?.absolute(directory) ?? directory
+  const absolute = context.machine.absolute(directory)
   if (options.json) {
     const dataDirectory = ('pid' in found && found.dataDirectory) || absolute
     const logFile = 'pid' in found && !found.isForeground ? logPath(absolute) : undefined
@@ -76,7 +76,7 @@ export function describeStatus(
   state: string = broker.state,
 ): string {
   const { pid, version, nodeId, clusterId, isForeground } = broker
-  const directory = machine?.absolute(relative) ?? relative
+  const directory = machine.absolute(relative)
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['bootstrap', broker.bootstrapServers],
     ['listening', broker.listeners?.join(', ')],

@@ -31,7 +31,7 @@ import {
 import { TOKEN_VARIABLE } from '../shared/port-token.ts'
 import { withPrivateFiles } from '../shared/private-files.ts'
 import { pager } from '../../platform/shell.ts'
-import { drawScreen, screenSize, scrollScreen } from '../shared/screen.ts'
+import { drawScreen, scrollScreen } from '../shared/screen.ts'
 import type { ClusterView } from './view.ts'
 
 export const clusterDeclaration = {
@@ -318,7 +318,7 @@ async function status(
 ): Promise<number> {
   const { changesOf, renderView, Observer } = await import('./view.ts')
   const observer = new Observer(context)
-  const isScreen = watch && !json && context.isInteractive === true
+  const isScreen = watch && !json && context.isInteractive
   const stopped = watch ? context.stopSignal() : Promise.resolve('once')
   const news: string[] = []
   let before: ClusterView | undefined
@@ -347,9 +347,9 @@ async function status(
       } else if (isScreen) {
         news.push(...changeLines)
         news.splice(0, news.length - MAX_RECENT_CHANGES)
-        drawScreen(context, renderView(view, { news, height: screenSize(context).rows - 1 }))
+        drawScreen(context, renderView(view, { news, height: context.screen().rows - 1 }))
       } else if (before === undefined) {
-        const height = context.isInteractive === true ? screenSize(context).rows - 1 : Infinity
+        const height = context.isInteractive ? context.screen().rows - 1 : Infinity
         const longer = `samsa cluster status${dataDirOption(directory)} | ${pager(process.platform)}`
         const lines = renderView(view, { height, longer })
         context.out(withProgramName(`${lines.join('\n')}\n`, context.program))

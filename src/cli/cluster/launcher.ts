@@ -650,6 +650,6 @@ export class Launcher {
     const text = readyText(status, took, { port: consolePort, password }, file) + more
     this.#report({ event: 'ready', ...status, consolePort, password, took }, text)
     this.#printsEvents = !this.#options.json
-    if (this.#printsEvents) this.#context.limitLog?.()
+    if (this.#printsEvents) this.#context.limitLog()
   }
 }

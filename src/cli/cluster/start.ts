@@ -38,7 +38,7 @@ export async function launch(context: CommandContext, options: LaunchOptions): P
   const { directory } = options
   await rejectIfRunning(directory)
   const stopSignal = context.stopSignal()
-  context.limitLog?.({ hasResults: true })
+  context.limitLog({ hasResults: true })
   let lock: DirectoryLock | undefined
   try {
     const checked = await preparePlan(context, options)

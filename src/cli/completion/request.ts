@@ -42,7 +42,7 @@ export async function complete(
     shell === 'bash' ? bashReplacements(line, replaced, wholeWords) : choices.map(withDescription)
   context.out(`${[kind, ...candidates].join('\n')}\n`)
   // The shell waits for the exit, which a pending connection or DNS lookup would delay.
-  context.exit?.(0)
+  context.exit(0)
   return 0
 }
 

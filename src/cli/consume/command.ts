@@ -167,7 +167,7 @@ export async function consume(context: CommandContext, words: readonly string[])
   // A signal handler cannot run while a regular expression backtracks, so Ctrl-C would do nothing.
   if (filter?.mayBacktrack !== true) void stopSignalWithHint(context).then(() => stopping.abort())
   const { signal } = stopping
-  if (follow) void context.outputClosed?.().then(() => stopping.abort())
+  if (follow) void context.outputClosed().then(() => stopping.abort())
   const connected = withCommandConfig(context, options['command-config'])
   return withClient(connected, options['bootstrap-server'], async (client) => {
     reader.watch(client)

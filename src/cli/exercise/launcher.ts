@@ -60,7 +60,7 @@ export async function launch(
     }
   })
   // A pending read of standard input would keep the process alive.
-  context.exit?.(0)
+  context.exit(0)
 }
 
 /** After the end of standard input, the brokers keep running until Ctrl-C. */

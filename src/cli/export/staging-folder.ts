@@ -15,7 +15,7 @@ export class StagingFolder {
   /** The entries that an unfinished `publish` has moved into the target. */
   #moved: string[] = []
 
-  constructor(fs: FileSystem, target: string, pid = 0) {
+  constructor(fs: FileSystem, target: string, pid: number) {
     this.#fs = fs
     this.#target = target
     // A killed export leaves its folder behind, and a container reuses process IDs.

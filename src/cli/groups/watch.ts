@@ -4,7 +4,7 @@ import { printableLines } from '../../../base/printable.ts'
 import { type Client, isRetriableError } from '../../client/index.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { drawScreen, screenSize, scrollScreen } from '../shared/screen.ts'
+import { drawScreen, scrollScreen } from '../shared/screen.ts'
 
 const REFRESH_MS = 1000
 
@@ -17,7 +17,7 @@ export async function watch(
   client: Client,
   { render, json }: { readonly render: () => Promise<string[]>; readonly json: boolean },
 ): Promise<void> {
-  const isScreen = !json && context.isInteractive === true
+  const isScreen = !json && context.isInteractive
   const stopped = context.stopSignal().then(() => undefined)
   const refresh = async (): Promise<string[] | Error> => {
     await client.sleep(REFRESH_MS)
@@ -33,7 +33,7 @@ export async function watch(
       ? result
       : [`${result.message.replace(/\.$/, '')}. Retrying.`]
     const text = lines.map((line) => `${line}\n`).join('')
-    if (isScreen) drawScreen(context, fitToHeight(lines, screenSize(context).rows - 1))
+    if (isScreen) drawScreen(context, fitToHeight(lines, context.screen().rows - 1))
     else if (text !== previous) {
       if (Array.isArray(result)) context.out(previous === undefined || json ? text : `\n${text}`)
       else context.error(printableLines(text))

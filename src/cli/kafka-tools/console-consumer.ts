@@ -209,7 +209,7 @@ function printerOf(context: CommandContext, options: ToolOptions): RecordPrinter
   options.warnOfUnknown(given, FORMATTER_PROPERTIES, 'formatter')
   return formatterOf(options.one('formatter'), {
     properties: new Map([...properties, ...given]),
-    isInteractive: context.isInteractive === true,
+    isInteractive: context.isInteractive,
   })
 }
 
@@ -248,7 +248,7 @@ class RecordOutput {
     this.#skipsErrors = options.has('skip-message-on-error')
     this.#lastAt = context.clock.monotonic()
     void stopSignalWithHint(context).then(() => this.#end.abort())
-    context.onBrokenPipe?.(() => {
+    context.onBrokenPipe(() => {
       this.#isPipeBroken = true
       this.#end.abort()
     })

@@ -15,7 +15,7 @@ export class ProducerNotes {
   readonly #keyless: ProduceResult[] = []
 
   constructor(context: CommandContext, settings: ReadonlyMap<string, string>) {
-    const { isInteractive = false, environment } = context
+    const { isInteractive, environment } = context
     this.#context = context
     this.#explainsRetries = isInteractive && !settings.has('retries')
     // Kafka 4's producer also stays in one partition, so its tutorials expect that.

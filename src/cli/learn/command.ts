@@ -88,7 +88,7 @@ export async function learn(context: CommandContext, words: readonly string[]): 
   })
   const address = `http://localhost:${await listenOnFreePort(server, '127.0.0.1', port)}${query}`
   context.out(`lab  ${address}\n`)
-  if (!options['no-open'] && context.isInteractive === true) openBrowser(address)
+  if (!options['no-open'] && context.isInteractive) openBrowser(address)
   const stopping = new AbortController()
   void rehearse(context, ownLessons, stopping.signal)
   await context.stopSignal()

@@ -122,7 +122,7 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
     for (const name of memory.topics.keys())
       if (isMirrored(mirrorConfig.topics, name)) created.guarded.add(name)
   })
-  context.limitLog?.({ hasResults: true })
+  context.limitLog({ hasResults: true })
   const log = logOf(context, config)
   const broker = await here.startBroker({
     config,

@@ -130,7 +130,7 @@ export async function produce(context: CommandContext, words: readonly string[])
   const generation = generationOf(context, options)
   const form = generation ? undefined : formOf(options)
   const readsLines = (generation ?? form) === undefined
-  const file = !generation && (form || options.json) ? context.inputFile?.() : undefined
+  const file = !generation && (form || options.json) ? context.inputFile() : undefined
   const mayBeDump = options.json || form?.format === 'records'
   const hasTimes = options.json || hasOwnTimestamps(form) || generation?.startMs !== undefined
   const generatesKeys = generation?.keyField !== undefined

@@ -80,7 +80,7 @@ export class Spool {
     const numbers = new Uint8Array(this.#numbers.buffer, 0, numberBytes(count))
     const parts = [builder.build({}), numbers]
     const size = batchBytes + numbers.length
-    const isHeld = this.#memoryBytes + size <= this.#maxMemoryBytes || !this.#context.machine
+    const isHeld = this.#memoryBytes + size <= this.#maxMemoryBytes
     if (isHeld) this.#memoryBytes += size
     this.#chunks.push({
       count,
@@ -149,7 +149,7 @@ function* recordsOf(bytes: Buffer, { count, batchBytes }: Chunk, finish: Finish)
 
 /** The file has no name after this call, so not even a killed process leaves it behind. */
 function temporaryFile({ fs, machine }: CommandContext) {
-  const folder = machine!.temporary()
+  const folder = machine.temporary()
   const remove = (): void => {
     try {
       folder.remove()

@@ -49,23 +49,22 @@ export async function planRelaunch(context: CommandContext, directory: string): 
   const status = await settledStatus(context, directory)
   if (status === undefined) await rejectOtherBrokers(context, directory)
   const launch = status && (await launchOf(context, directory))
-  const absolute = (path: string): string => machine?.absolute(path) ?? path
   const stop = `Run '${commandFor(context, 'stop', directory)}', and start the broker again.`
-  const expected = absolute(directory)
+  const expected = machine.absolute(directory)
   if (launch !== undefined) {
     if (!exists(context, launch.workingDirectory))
       throw new StartFailure(`The broker's folder ${launch.workingDirectory} is gone. ${stop}`)
-    machine?.changeDirectory(launch.workingDirectory)
+    machine.changeDirectory(launch.workingDirectory)
   }
   const environment = nextEnvironment(launch?.variables ?? {}, context.environment)
   const ofStart = { ...context, environment }
   const plan = await planStart(ofStart, launch?.words ?? ['--detach'])
   if (launch === undefined && plan.project === undefined) throw notRunning(context, directory)
-  if (!isSameDirectory(context, absolute(plan.directory), expected)) {
+  if (!isSameDirectory(context, machine.absolute(plan.directory), expected)) {
     if (launch === undefined) throw notRunning(context, directory)
     throw new StartFailure(
       `The broker runs in ${expected}, but its command line now selects ` +
-        `${absolute(plan.directory)}. ${stop}`,
+        `${machine.absolute(plan.directory)}. ${stop}`,
     )
   }
   // The start repeats the warnings.
@@ -133,7 +132,7 @@ export async function checkPorts(context: CommandContext, { plan, running }: Rel
 
 /** Whether the new broker opens the data of the running one. */
 export function keepsData({ machine }: CommandContext, { plan, running }: Relaunch): boolean {
-  const directory = machine?.absolute(plan.config.logDirectories[0]!)
+  const directory = machine.absolute(plan.config.logDirectories[0]!)
   return !plan.options.memory && running?.inMemory === false && running.dataDirectory === directory
 }
 

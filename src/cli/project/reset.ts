@@ -58,8 +58,7 @@ export async function reset(context: CommandContext, words: readonly string[]): 
   const next = await planRelaunch(context, projectDirectory(context))
   const { plan, running } = next
   const directory = erasableDirectory(context, plan)
-  const place =
-    directory === undefined ? 'memory' : (context.machine?.absolute(directory) ?? directory)
+  const place = directory === undefined ? 'memory' : context.machine.absolute(directory)
   if (running !== undefined && directory !== undefined && running.dataDirectory !== place) {
     throw new StartFailure(
       `The running broker uses ${running.dataDirectory}, but samsa.yaml declares ${place}. ` +

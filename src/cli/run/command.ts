@@ -181,7 +181,7 @@ async function parseRun(context: CommandContext, words: readonly string[]): Prom
     )
   }
   const containerSettings = containerOptions(options)
-  const programs = options.shared ? undefined : await context.programs?.()
+  const programs = options.shared ? undefined : await context.programs()
   let testcontainers: Run['testcontainers']
   if (containerSettings !== undefined) {
     const { Testcontainers, warnAboutIgnoredOptions } = await import('./testcontainers.ts')

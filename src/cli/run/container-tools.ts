@@ -17,6 +17,7 @@ import type { Network } from '../../net/network.ts'
 import { parseToolOptions, ToolFailure } from '../kafka-tools/options.ts'
 import { runKafkaTool, TOOLS } from '../kafka-tools/tools.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { WITHOUT_PROCESS } from '../shared/without-process.ts'
 
 /** The tools and their allowed options. None of the options names a file or another server. */
 const ALLOWED_OPTIONS: Readonly<Record<string, string>> = {
@@ -125,6 +126,7 @@ async function runTool(
     printed.stdout += typeof text === 'string' ? text : Buffer.from(text).toString()
   }
   const context: CommandContext = {
+    ...WITHOUT_PROCESS,
     program,
     programAnywhere: program,
     clock,
@@ -139,10 +141,6 @@ async function runTool(
     out,
     log: out,
     error: (text) => void (printed.stderr += text),
-    flushed: () => Promise.resolve(),
-    input: async function* () {},
-    run: () => Promise.reject(new StartFailure('A container cannot start programs.')),
-    stopSignal: () => new Promise(() => undefined),
   }
   try {
     const exitCode = await runKafkaTool(context, words)

@@ -26,9 +26,7 @@ export function loginVariables(
     const value = librdkafka[property]
     return value === undefined ? [] : [[name, value]]
   })
-  if (found.length === 0 || machine === undefined) {
-    return { variables: Object.fromEntries(found), forget: () => undefined }
-  }
+  if (found.length === 0) return { variables: {}, forget: () => undefined }
   const folder = machine.temporary()
   const forget = (): void => folder.remove()
   const properties = `${folder.path}/client.properties`

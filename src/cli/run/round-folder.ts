@@ -27,7 +27,7 @@ export class RoundFolder {
   constructor(context: CommandContext, setup: RoundSetup) {
     this.#context = context
     // Without a writable temporary directory, the command can still use the brokers of `samsa run`.
-    this.#folder = unlessFileError(() => context.machine?.temporary())
+    this.#folder = unlessFileError(() => context.machine.temporary())
     const round: EnclosingRound | undefined = this.#folder && {
       format: ROUND_FORMAT,
       folder: this.#folder.path,

@@ -158,7 +158,7 @@ export class Testcontainers {
     }
     let directory: { readonly path: string; remove(): void } | undefined
     try {
-      directory = this.#context.machine!.temporary()
+      directory = this.#context.machine.temporary()
       const { address, variables } = dockerHostIn(directory.path, process.platform)
       const close = await listenForDocker(address, options)
       return { variables, close: () => close().finally(() => directory?.remove()) }

@@ -59,14 +59,14 @@ export class TraceFiles {
     if (folder === '') throw usageFailure("Invalid value '' for --trace: expected a folder.")
     this.#context = context
     this.#mask = mask
-    this.#folder = machine?.absolute(folder) ?? folder
+    this.#folder = machine.absolute(folder)
     try {
       fs.mkdir(this.#folder)
     } catch (error) {
       if (codeOf(error) === '') throw error
       throw usageFailure(`Cannot create the folder ${folder} for --trace (${codeOf(error)}).`)
     }
-    const spools = unlessFileError(() => machine?.temporary())
+    const spools = unlessFileError(() => machine.temporary())
     if (spools === undefined) {
       throw usageFailure('Cannot use --trace, because the temporary directory is not writable.')
     }

@@ -28,8 +28,8 @@ export async function withProbes(
 ): Promise<ProbedResult> {
   const { fs, machine, clock } = context
   let tests = NO_TESTS
-  const folder = unlessFileError(() => machine?.temporary())
-  if (machine === undefined || folder === undefined) return { ...(await attempt(context)), tests }
+  const folder = unlessFileError(() => machine.temporary())
+  if (folder === undefined) return { ...(await attempt(context)), tests }
   const run: CommandContext['run'] = async (command, environment, stop) => {
     const site = { ...THIS_SYSTEM, fs, root: machine.absolute('.'), folder: folder.path }
     const probed = unlessFileError(() => probeCommand({ ...site, command, environment }, options))

@@ -85,7 +85,7 @@ async function projectSeed(context: CommandContext): Promise<string> {
 
 /** Returns `samsa reset` if that command would load this seed into this broker. */
 async function resetCommandFor(context: CommandContext, directory: string, options: Options) {
-  const absolute = (path: string): string => context.machine?.absolute(path) ?? path
+  const absolute = (path: string): string => context.machine.absolute(path)
   // A mistake in samsa.yaml does not keep the user from loading another folder.
   const declared = await projectSeed(context).catch(() => undefined)
   if (declared === undefined || !isSamePath(absolute(declared), absolute(directory)))

@@ -5,7 +5,7 @@ import { Lines } from './lines.ts'
 
 /** Rejects with StartFailure unless the user agrees. */
 export async function confirm(context: CommandContext, action: string): Promise<void> {
-  if (context.isInteractive !== true) {
+  if (!context.isInteractive) {
     throw usageFailure(`Nothing was changed. Without a terminal, ${action} requires --yes.`)
   }
   context.error('Delete them? [y/N] ')

@@ -48,40 +48,38 @@ export interface CommandContext {
   /** Resolves when all earlier text has been written to standard output. */
   readonly flushed: () => Promise<void>
   /** Resolves when standard output has lost its reader, if the system can tell without a write. */
-  readonly outputClosed?: () => Promise<void>
+  readonly outputClosed: () => Promise<void>
   /** Sets a function to call if standard output loses its reader. By default, the process exits. */
-  readonly onBrokenPipe?: (handle: () => void) => void
+  readonly onBrokenPipe: (handle: () => void) => void
   readonly error: (text: string) => void
   /** Whether standard input and standard output are both terminals. */
-  readonly isInteractive?: boolean
+  readonly isInteractive: boolean
   /** Whether standard output is a terminal. */
-  readonly isOutputTerminal?: boolean
+  readonly isOutputTerminal: boolean
   /** Whether standard error is a terminal. */
-  readonly isErrorTerminal?: boolean
+  readonly isErrorTerminal: boolean
   /** Chunks of standard input. */
   readonly input: () => AsyncIterable<Uint8Array>
   /** Reads standard input without consuming it. Returns undefined unless it is a regular file. */
-  readonly inputFile?: () => AsyncIterable<Uint8Array> | undefined
+  readonly inputFile: () => AsyncIterable<Uint8Array> | undefined
   /**
    * Notifies the parent process that this one is ready. `responses` handles the parent's queries.
    */
-  readonly ready?: (responses?: (query: Query) => Promise<unknown>) => void
+  readonly ready: (responses?: (query: Query) => Promise<unknown>) => void
   /**
    * Keeps the readers of all output from blocking this process, by dropping what they leave unread.
    * A command that `hasResults` still waits for its reader before it exits.
    */
-  readonly limitLog?: (options?: { readonly hasResults?: boolean }) => void
-  /** Reports to the `samsa cluster start` or `samsa start --detach` that started this process. */
-  readonly tellLauncher?: (message: LauncherMessage) => void
-  /** Opens a broker's control socket. Without this function, other commands cannot find it. */
-  readonly serveRequests?: typeof serveRequests
-  /** Receives the details of the broker of `samsa start` when it is ready. */
-  readonly reportDetails?: (details: BrokerDetails) => void
+  readonly limitLog: (options?: { readonly hasResults?: boolean }) => void
+  /** Reports to the launcher, if there is one: `samsa cluster start` or `samsa start --detach`. */
+  readonly tellLauncher: (message: LauncherMessage) => void
+  /** Opens a broker's control socket. Rejects with StartFailure. */
+  readonly serveRequests: typeof serveRequests
   /** Returns the current size of the terminal. */
-  readonly screen?: () => { readonly rows: number; readonly columns: number }
-  readonly machine?: Machine
+  readonly screen: () => { readonly rows: number; readonly columns: number }
+  readonly machine: Machine
   /** Opens the port of the web console. Rejects with StartFailure. */
-  readonly openConsole?: (options: ConsolePortOptions) => Promise<ConsolePort>
+  readonly openConsole: (options: ConsolePortOptions) => Promise<ConsolePort>
   /**
    * Runs a program on this terminal, forwards signals to it, and resolves with its exit code.
    * Rejects with StartFailure if the program does not exist. Aborting `stop` ends the program and
@@ -94,19 +92,19 @@ export interface CommandContext {
     options?: { readonly endsWithParent: boolean },
   ) => Promise<number>
   /** Loads the lookup that finds which local process opened a connection to this one. */
-  readonly programs?: () => Promise<Programs>
+  readonly programs: () => Promise<Programs>
   /** Loads the lookup that names the local services behind connections. */
-  readonly services?: () => Promise<ServiceLookup>
+  readonly services: () => Promise<ServiceLookup>
   /**
    * Resolves on the first SIGTERM or SIGINT, or when the terminal is closed. If the same SIGTERM or
    * SIGINT arrives again, it terminates the process.
    */
   readonly stopSignal: () => Promise<string>
   /** Makes the process ignore Ctrl-C, unless its standard input is a terminal. */
-  readonly ignoreInterrupts?: () => void
-  readonly pid?: number
+  readonly ignoreInterrupts: () => void
+  readonly pid: number
   /** Ends the process once its output is written, without waiting for timers or connections. */
-  readonly exit?: (exitCode: number) => void
+  readonly exit: (exitCode: number) => void
 }
 
 /** The identity and the addresses of a broker that is ready. */

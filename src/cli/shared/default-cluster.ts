@@ -217,9 +217,7 @@ export function explainRegistryLogin(
 /** Whether two lists of servers share an address. All names of this machine count as one. */
 function overlaps(context: CommandContext, one: string, other: string): boolean {
   if (one === '') return false
-  const ownNames = [...LOCAL_HOSTS, ...(context.machine?.names() ?? [])].map((name) =>
-    name.toLowerCase(),
-  )
+  const ownNames = [...LOCAL_HOSTS, ...context.machine.names()].map((name) => name.toLowerCase())
   const normalized = (address: string): string => {
     const [, host = '', port = '9092'] =
       /^(?:\w+:\/\/)?\[?(.*?)\]?(?::(\d+))?$/.exec(address.toLowerCase()) ?? []

@@ -3,7 +3,6 @@ import { printableLines } from '../../../base/printable.ts'
 import { wrapWords } from '../../../base/wrap.ts'
 import type { CommandContext } from './context.ts'
 import { withProgramName } from './hints.ts'
-import { screenSize } from './screen.ts'
 
 /** Users copy commands and quoted values, so each counts as one word. */
 const WORD = new RegExp(
@@ -25,7 +24,7 @@ const VERBATIM_LINE = /^\s|[/\\]/
 /** On a terminal, a line of prose that would not fit is wrapped at words. */
 export function errorText(context: CommandContext, message: string, prefix = 'samsa: '): string {
   const { program, isErrorTerminal } = context
-  const columns = isErrorTerminal === true ? screenSize(context).columns || Infinity : Infinity
+  const columns = isErrorTerminal ? context.screen().columns || Infinity : Infinity
   const lines = `${prefix}${printableLines(message)}`.split('\n').flatMap((line) => {
     const whole = withProgramName(line, program)
     if (whole.length <= columns || VERBATIM_LINE.test(line)) return whole

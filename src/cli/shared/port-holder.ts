@@ -15,7 +15,7 @@ export async function takenPortOf(
 ): Promise<TakenPort | undefined> {
   const { code, port } = (cause ?? {}) as { readonly code?: unknown; readonly port?: unknown }
   if (code !== 'EADDRINUSE' || typeof port !== 'number' || port <= 0) return undefined
-  const holder = await (await context.programs?.())?.listeningOn?.(port)
+  const holder = await (await context.programs()).listeningOn?.(port)
   if (holder === undefined) return { port }
   const { command, words = [] } = holder
   // A process that has set its title has its whole command line in one word.

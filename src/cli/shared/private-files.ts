@@ -7,7 +7,6 @@ import type { CommandContext } from './context.ts'
  * created with that mode before anything is written, and keeps it through the rename. */
 export function withPrivateFiles(context: CommandContext): CommandContext {
   const { fs, machine } = context
-  if (machine === undefined) return context
   const open: FileSystem['open'] = (path, mode) => {
     if (mode === 'create' && path.endsWith('.tmp')) machine.writePrivateFile(path, '')
     return fs.open(path, mode)

@@ -241,7 +241,7 @@ function plainReader(
   filter: RecordFilter | undefined,
   wantsJson: boolean,
 ): RecordReader {
-  let mayHint = wantsJson && (context.isInteractive === true || filter !== undefined)
+  let mayHint = wantsJson && (context.isInteractive || filter !== undefined)
   return {
     read(_, records, max) {
       if (

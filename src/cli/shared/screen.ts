@@ -5,18 +5,14 @@ import type { CommandContext } from './context.ts'
 /** An upper limit for the height that a terminal reports. */
 const MAX_ROWS = 1000
 
-export function screenSize(context: CommandContext): { rows: number; columns: number } {
-  return context.screen?.() ?? { rows: Infinity, columns: Infinity }
-}
-
 /** Scrolls the current screen content into the scrollback, so that it is not overwritten. */
 export function scrollScreen(context: CommandContext): void {
-  context.out('\n'.repeat(Math.max(0, Math.min(screenSize(context).rows, MAX_ROWS) - 1)))
+  context.out('\n'.repeat(Math.max(0, Math.min(context.screen().rows, MAX_ROWS) - 1)))
 }
 
 /** Replaces the screen content with as many of the lines as fit. */
 export function drawScreen(context: CommandContext, lines: readonly string[]): void {
-  const { rows, columns } = screenSize(context)
+  const { rows, columns } = context.screen()
   // Truncate long lines, because a wrapped line would shift all lines below it.
   const shown = lines
     .slice(0, rows - 1)

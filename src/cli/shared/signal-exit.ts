@@ -29,6 +29,6 @@ export async function stopSignalWithHint(context: CommandContext): Promise<strin
 /** Exits without waiting for open connections or input. Returns the exit code. */
 export function exitForSignal(context: CommandContext, signal: string): number {
   const exitCode = SIGNAL_EXIT_CODES[signal] ?? EXIT_FAILURE
-  context.exit?.(exitCode)
+  context.exit(exitCode)
   return exitCode
 }

@@ -15,7 +15,7 @@ export function printUntrusted(context: CommandContext, output: string | Buffer)
  */
 export function withEscapedOutput(context: CommandContext): CommandContext {
   const error = (text: string): void => context.error(printableLines(text))
-  if (context.isOutputTerminal !== true) return { ...context, error }
+  if (!context.isOutputTerminal) return { ...context, error }
   return {
     ...context,
     error,

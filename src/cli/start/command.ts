@@ -62,7 +62,7 @@ export async function start(
   if (plan.options.detach && context.environment[BACKGROUND_VARIABLE] === undefined)
     return (await import('./launch.ts')).startDetached(context, plan)
   // The reason for a failed start must reach even a slow reader.
-  context.limitLog?.({ hasResults: true })
+  context.limitLog({ hasResults: true })
   const stopped = context.stopSignal()
   const lasting = { startBroker, idKeeping: new IdKeeping() }
   for (let startedAt = 0; ; startedAt = context.uptime()) {
@@ -82,11 +82,11 @@ function servePlan(context: CommandContext, plan: StartPlan, lasting: Lasting) {
   const isListed =
     options.detach ||
     !(config.get('samsa.container') || context.environment[CLUSTER_NODE_VARIABLE] !== undefined)
-  const { serveRequests: _, ...unlisted } = context
-  return serve(isListed ? context : unlisted, {
+  return serve(context, {
     words,
     directory,
     dataDirectory: config.logDirectories[0]!,
+    isListed,
     inMemory: options.memory,
     isForeground: !options.detach,
     isDeclared: project !== undefined,
@@ -167,17 +167,16 @@ async function runBroker(
   const details = detailsOf(config, broker, ports, console?.port)
   const applySeed = seeding?.applyAgain
   registration.ready({ details, ...boundPorts(config, broker, details), applySeed, broker })
-  context.reportDetails?.(details)
   const { isTaken } = registration
   announce(context, plan, broker, { log, others: ports, console: console?.port, token, isTaken })
   secure?.announce(broker.listeners, log)
   warnOfZooKeeper(config, log)
   const report = (query: Query) => reportOf(broker, query)
   diagnostics.start({ ...details, report, target: targetOf(config, broker.listeners) })
-  context.limitLog?.()
+  context.limitLog()
   events.isServing = true
   problems.ready()
-  context.ready?.(report)
+  context.ready(report)
   const signal = await Promise.race([stopSignal, failure])
   events.isServing = false
   await diagnostics.stop()

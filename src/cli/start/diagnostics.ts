@@ -53,7 +53,7 @@ export class Diagnostics {
     (warning) => {
       const { context, config, log } = this.#environment
       const { message, ...facts } = warning
-      context.tellLauncher?.({ warning })
+      context.tellLauncher({ warning })
       if (config.get('samsa.log.format') === 'json') log.warn(message, facts)
       else if (isLogged('warn', log.level ?? 'info')) {
         const [heading, ...details] = formatFinding(warning, '').split('\n')
@@ -90,7 +90,7 @@ export class Diagnostics {
       log,
       write: isJson ? undefined : context.log,
       consoleUrl,
-      tell: (change) => context.tellLauncher?.({ change }),
+      tell: (change) => context.tellLauncher({ change }),
       listCommand: withProgramName(printedCommand(target, 'findings'), context.program),
       telemetry,
       problems: async () => {

@@ -37,7 +37,7 @@ export class EventLog {
 
   /** The broker has logged the warning, but a cluster's user sees only the launcher's terminal. */
   readonly onRecordsLost = (warning: string): void => {
-    this.#environment.context.tellLauncher?.({ recordsLost: warning })
+    this.#environment.context.tellLauncher({ recordsLost: warning })
   }
 
   #print(event: BrokerEvent): void {
@@ -50,7 +50,7 @@ export class EventLog {
     const note = remaining === 0 ? ' (similar lines are suppressed for up to a minute)' : ''
     const text = eventText(event) + note
     log[level](text, isJson ? { event: event.kind } : {})
-    if (!('isController' in event) || event.isController) context.tellLauncher?.({ change: text })
+    if (!('isController' in event) || event.isController) context.tellLauncher({ change: text })
   }
 
   /** Returns how many similar lines may follow in this window, or -1 if this one is suppressed. */

@@ -36,8 +36,8 @@ export function flowObserverLoader({
 }: ObserverContext): () => Promise<FlowObserver> {
   const since = clock.now()
   let loadingLookup: Promise<ServiceLookup> | undefined
-  const lookUp: ServiceLookup | undefined =
-    services && (async (connections) => (await (loadingLookup ??= services()))(connections))
+  const lookUp: ServiceLookup = async (connections) =>
+    (await (loadingLookup ??= services()))(connections)
   return async () => {
     const loaded = await import('../../diagnostics/flow/observer.ts')
     return new loaded.FlowObserver(clock, since, lookUp)

@@ -62,7 +62,7 @@ export function settingsOf(
     .map(({ name }) => name)
     .filter((name) => config.sourceOf(name) === 'environment')
   const absolute = (path: string, key = ''): string =>
-    machine?.absolute(path, sharedKeys.includes(key) ? running?.workingDirectory : '.') ?? path
+    machine.absolute(path, sharedKeys.includes(key) ? running?.workingDirectory : '.')
   const values = new Map<string, unknown>([
     ['the version of Samsa', version()],
     ['KAFKA_CREATE_TOPICS', environment['KAFKA_CREATE_TOPICS'] ?? ''],

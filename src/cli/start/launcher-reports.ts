@@ -10,7 +10,7 @@ export function withRelayedLog(context: CommandContext): CommandContext {
   if (context.environment[BACKGROUND_VARIABLE] === undefined) return context
   const log = (text: string): void => {
     context.log(text)
-    context.tellLauncher?.({ log: text })
+    context.tellLauncher({ log: text })
   }
   return { ...context, log }
 }
@@ -26,11 +26,11 @@ export function problemReporter({ context, config, log }: PortEnvironment) {
   const reporting = (level: 'warn' | 'error') => (message: string, facts?: LogFields) => {
     log[level](message, facts)
     const text = textOf(message, facts)
-    if (level === 'error') context.tellLauncher?.({ error: text })
+    if (level === 'error') context.tellLauncher({ error: text })
     if (isReady) return
     if (config.logDirectories.some((directory) => text.includes(directory)))
-      context.tellLauncher?.({ recordsLost: text })
-    else if (level === 'warn') context.tellLauncher?.({ obstacle: text })
+      context.tellLauncher({ recordsLost: text })
+    else if (level === 'warn') context.tellLauncher({ obstacle: text })
   }
   // The level is a getter, which a spread would freeze.
   const inherited = Object.create(log) as Logger

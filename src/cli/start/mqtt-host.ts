@@ -21,10 +21,10 @@ export function parseMqttHost(text: string | undefined): string | undefined {
 }
 
 /** Returns the hosts for devices. The list is empty only if the option has not opened the port. */
-export function deviceHosts(host: string | undefined, machine: Machine | undefined): string[] {
+export function deviceHosts(host: string | undefined, machine: Machine): string[] {
   if (host === undefined || isLoopback(host)) return []
   if (!isWildcard(host)) return [host]
-  const names = machine?.names().filter((name) => !isLoopback(name)) ?? []
+  const names = machine.names().filter((name) => !isLoopback(name))
   const addresses = names.filter(
     (name) => /^[\d.]+$/.test(name) || (host === '::' && name.includes(':')),
   )

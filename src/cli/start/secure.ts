@@ -12,7 +12,6 @@ import type { Logger } from '../../../base/logger.ts'
 import { portNumber } from '../../config/port-number.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { notice } from '../shared/notice.ts'
-import type { Machine } from '../process/machine.ts'
 import { hasMark, keepUserFiles } from '../shared/user-files.ts'
 import { shellWord } from '../shared/hints.ts'
 
@@ -71,12 +70,9 @@ export async function secureSetup(
   const defaultListeners = `PLAINTEXT://localhost:${PLAIN_PORT},${LISTENER}://:${port}`
   const protocols = `listener.security.protocol.map=PLAINTEXT:PLAINTEXT,${LISTENER}:SASL_SSL`
   const request = loadSecureConfig(load, { defaultListeners, set: [protocols], port: undefined })
-  const { machine } = context
-  if (machine === undefined)
-    throw usageFailure('--secure requires access to the local file system.')
-  const directory = directoryOf(context, machine, request)
-  const hosts = [...new Set([...machine.names(), ...advertisedHosts(request)])]
-  const { password, warning } = await ensureSecretFiles({ ...context, machine }, directory, hosts)
+  const directory = directoryOf(context, request)
+  const hosts = [...new Set([...context.machine.names(), ...advertisedHosts(request)])]
+  const { password, warning } = await ensureSecretFiles(context, directory, hosts)
   const isJson = request.get('samsa.log.format') === 'json'
   // Warn at once, because this start may still fail, and the next one finds nothing to replace.
   if (warning && !isJson) context.error(notice(warning))
@@ -166,7 +162,7 @@ function orFailure(load: () => BrokerConfig): BrokerConfig | StartFailure {
   }
 }
 
-function directoryOf({ fs }: CommandContext, machine: Machine, config: BrokerConfig): string {
+function directoryOf({ fs, machine }: CommandContext, config: BrokerConfig): string {
   const written = config.logDirectories[0]!
   // If --data-dir ends with a slash, an earlier start may have stored the secrets inside the data
   // directory, in `DIR/-secure`. Keep using them.
@@ -196,7 +192,7 @@ function quoteString(text: string, quote: '"' | "'"): string {
 
 /** Creates the files that are missing, empty or outdated. */
 async function ensureSecretFiles(
-  context: CommandContext & { readonly machine: Machine },
+  context: CommandContext,
   directory: string,
   hosts: readonly string[],
 ): Promise<{ password: string; warning: string | undefined }> {

@@ -10,7 +10,7 @@ export const MAX_SERVER_LOG_BYTES = 5 * 1024 * 1024
 export function withServerLog(context: CommandContext): CommandContext {
   const { environment, fs, machine } = context
   const path = environment[SERVER_LOG_VARIABLE]
-  if (!path || machine === undefined) return context
+  if (!path) return context
   return {
     ...context,
     log(text) {

@@ -14,7 +14,7 @@ import { runCommand } from '../../../src/cli/commands.ts'
 import { reportGroup } from '../../../src/cli/groups/report.ts'
 import { statusAdder } from '../../../src/cli/groups/status.ts'
 import { bootstrapOf } from '../../../src/cli/shared/connection.ts'
-import type { BrokerDetails } from '../../../src/cli/shared/context.ts'
+import { WITHOUT_PROCESS } from '../../../src/cli/shared/without-process.ts'
 import { start } from '../../../src/cli/start/command.ts'
 import type { StartBroker } from '../../../src/cli/start/running-broker.ts'
 import { connectClient, produce } from '../../../src/client/index.ts'
@@ -27,13 +27,9 @@ const clock = systemClock()
 const RECORD = { key: null, value: Buffer.from('a'), timestamp: 0 }
 
 async function started(words: string[] = [], starter: StartBroker = startBroker, more = {}) {
-  let reportDetails
-  const ready = new Promise<BrokerDetails>((resolve) => {
-    reportDetails = resolve
-  })
-  const context = fakeContext({ reportDetails, ...more })
+  const context = fakeContext(more)
   const running = start(context, ['--memory', '--port', '0', ...words], starter)
-  const { bootstrapServers } = await ready
+  const { bootstrapServers } = await context.started()
   const bootstrap = bootstrapOf(bootstrapServers)
   const client = await connectClient({ network: tcpNetwork(), clock, bootstrap, clientId: 'shop' })
   /** Stops the broker and returns its log. */
@@ -55,7 +51,8 @@ async function started(words: string[] = [], starter: StartBroker = startBroker,
 }
 
 test.each([0, 1])('names a record without a key that was sent with acks=%d', async (acks) => {
-  const { client, run, stop } = await started()
+  const { openConsole } = WITHOUT_PROCESS
+  const { client, run, stop } = await started([], startBroker, { openConsole })
   const configs = [{ name: 'cleanup.policy', value: 'compact' }]
   const topic = { name: 'users', numPartitions: 1, replicationFactor: 1, assignments: [], configs }
   await client.send(CreateTopics, { topics: [topic], timeoutMs: 30_000 })

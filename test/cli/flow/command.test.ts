@@ -4,14 +4,12 @@ import { expect, onTestFinished, test } from 'vitest'
 import { begin, run } from '../../support/command-line.ts'
 
 test('flow and findings report on the clients of a broker', async () => {
-  const address = await new Promise<string>((resolve) => {
-    const reportDetails = ({ bootstrapServers }) => resolve(bootstrapServers)
-    const { context, ended } = begin(['start', '--memory', '--port', '0'], { reportDetails })
-    onTestFinished(async () => {
-      context.signal('SIGTERM')
-      await ended
-    })
+  const { context, ended } = begin(['start', '--memory', '--port', '0'])
+  onTestFinished(async () => {
+    context.signal('SIGTERM')
+    await ended
   })
+  const { bootstrapServers: address } = await context.started()
   const samsa = (line: string) => run([...line.split(' '), '-b', address])
   // From the source, the broker loads its observer in the background. This waits for it.
   await samsa('findings')

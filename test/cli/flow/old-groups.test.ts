@@ -5,7 +5,6 @@ import { startBroker } from '../../../src/broker/local-broker.ts'
 import { findings } from '../../../src/cli/findings/command.ts'
 import { flow } from '../../../src/cli/flow/command.ts'
 import { bootstrapOf } from '../../../src/cli/shared/connection.ts'
-import type { BrokerDetails } from '../../../src/cli/shared/context.ts'
 import { start } from '../../../src/cli/start/command.ts'
 import { commitOffsets } from '../../../src/client/admin/group-offsets.ts'
 import { connectClient } from '../../../src/client/index.ts'
@@ -15,14 +14,13 @@ import { fakeContext } from '../fake-context.ts'
 
 test('shows an old group only if the command names the group or its topic', async () => {
   const clock = systemClock()
-  const { bootstrapServers } = await new Promise<BrokerDetails>((reportDetails) => {
-    const context = fakeContext({ reportDetails })
-    const running = start(context, ['--memory', '--port', '0'], startBroker)
-    onTestFinished(async () => {
-      context.signal('SIGTERM')
-      await running
-    })
+  const broker = fakeContext()
+  const running = start(broker, ['--memory', '--port', '0'], startBroker)
+  onTestFinished(async () => {
+    broker.signal('SIGTERM')
+    await running
   })
+  const { bootstrapServers } = await broker.started()
   const bootstrap = bootstrapOf(bootstrapServers)
   const client = await connectClient({ network: tcpNetwork(), clock, bootstrap, clientId: 'shop' })
   await client.metadata(['orders'], true)

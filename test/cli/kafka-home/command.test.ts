@@ -142,7 +142,7 @@ test('warns that log.dirs overrides log.dir', () => {
 test('copies the reason for a failed start to server.log', async () => {
   const appended: string[][] = []
   const appendPrivateFile = (file: string, text: string): void => void appended.push([file, text])
-  const machine = { appendPrivateFile } as NonNullable<CommandContext['machine']>
+  const machine = { appendPrivateFile } as CommandContext['machine']
   const context = fakeContext({ machine, environment: { [SERVER_LOG_VARIABLE]: '/server.log' } })
   await runCommand(context, ['start', '/missing.properties'])
   expect(context.printed.error).toContain('Cannot read /missing.properties')

@@ -47,6 +47,7 @@ test('prints the startup summary, followed by two commands to try', async () => 
   expect(context.printed.out).toContain(
     ' is ready after 48 ms.\n' +
       '  listening  localhost:9092 (PLAINTEXT)\n' +
+      '  console    http://localhost:8092\n' +
       '  node       3 of cluster MkU3OEVBNTcwNTJENDM2Qk\n' +
       '  data       /data\n\n' +
       'Try it in another terminal:\n' +

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import { createLogger } from '../../../base/logger.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import type { CommandContext } from '../../../src/cli/shared/context.ts'
 import {
   EventLog,
   MAX_LINES_PER_KIND,
@@ -10,13 +9,14 @@ import {
 import { eventText } from '../../../src/cli/start/event-text.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { Cluster } from '../../../src/simulation/cluster.ts'
+import { fakeContext } from '../fake-context.ts'
 
 function setUp(...set: string[]) {
   const clock = new VirtualClock()
   const lines: string[] = []
   const log = createLogger({ clock, write: (line) => lines.push(line.slice(19)) })
   const events = new EventLog({
-    context: { clock } as unknown as CommandContext,
+    context: fakeContext({ clock }),
     config: loadConfig({ set }),
     log,
   })

@@ -13,11 +13,12 @@ import type { ProblemsReport } from '../../../src/telemetry/problem.ts'
 import type { ClientsReport } from '../../../src/telemetry/report.ts'
 import { Telemetry } from '../../../src/telemetry/telemetry.ts'
 import { begin, run } from '../../support/command-line.ts'
+import { fakeContext } from '../fake-context.ts'
 
 const clock = systemClock()
 
 function observerWith(set: string[], environment = {}) {
-  return findingsObserver({ clock, environment }, loadConfig({ set }))
+  return findingsObserver(fakeContext({ clock, environment }), loadConfig({ set }))
 }
 
 test.each([

@@ -288,8 +288,7 @@ const POLL_INTERVAL_MS = 100
 async function untilStopped({ on, context }: Run): Promise<void> {
   if (!(await on.fs.isHeld(on.directory))) return
   const text = `Stop the broker that uses ${on.directory} by pressing Ctrl-C in its terminal`
-  if (context.isInteractive !== true)
-    throw new StartFailure(`${text}, then run this command again.`)
+  if (!context.isInteractive) throw new StartFailure(`${text}, then run this command again.`)
   on.report(
     { event: 'waiting', lack: 'the broker is still running.' },
     `${text}. Waiting for that broker to stop ...`,
@@ -362,7 +361,7 @@ function reportFindings(
   { context, on, options, launching }: Run,
   findings: readonly PreflightFinding[],
 ): void {
-  const width = Math.max(40, (context.screen?.().columns ?? Infinity) - MARGIN)
+  const width = Math.max(40, context.screen().columns - MARGIN)
   for (const { kind, text } of findings) {
     const typed = withProgramName(withDataDirOption(text, on.directory), context.program)
     const lines = wrapText(typed, width).join(`\n${' '.repeat(MARGIN)}`)

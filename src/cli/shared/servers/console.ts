@@ -48,7 +48,7 @@ export async function openConsole(
     .map((each) => `${each.host === '' ? 'localhost' : bracketIpv6(each.host)}:${each.port}`)
     .join(',')
   try {
-    return await context.openConsole?.({ ...target, token, port, bootstrap })
+    return await context.openConsole({ ...target, token, port, bootstrap })
   } catch (error) {
     // A console that nobody asked for must not prevent the broker from starting.
     if (port === undefined && error instanceof StartFailure && error.exitCode !== EXIT_USAGE) {

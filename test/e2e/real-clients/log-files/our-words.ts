@@ -3,39 +3,24 @@
 import { join, nameOf } from '../../../../storage/fs/path.ts'
 import { nodeFileSystem } from '../../../../storage/fs/node-fs.ts'
 import { runCommand } from '../../../../src/cli/commands.ts'
-import type { CommandContext } from '../../../../src/cli/shared/context.ts'
-import { seededRandom } from '../../../../base/random.ts'
 import { systemClock } from '../../../../base/clock.ts'
+import { fakeContext } from '../../../cli/fake-context.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
 /** Runs a `samsa` command in this process, and returns its exit code and parsed JSON lines. */
 export async function samsa(words: readonly string[]): Promise<{ code: number; lines: Json[] }> {
-  let out = ''
-  const context: CommandContext = {
+  const context = fakeContext({
     program: 'samsa',
-    programAnywhere: 'samsa',
-    environment: {},
     fs: nodeFileSystem(),
-    network: () => Promise.reject(new Error('nothing here talks')),
     clock: systemClock(),
-    random: seededRandom(1),
-    pause: () => Promise.resolve(),
-    uptime: () => 0,
-    out: (text) => {
-      out += String(text)
-    },
     log: () => undefined,
-    flushed: () => Promise.resolve(),
     error: (text) => {
       throw new Error(text)
     },
-    input: async function* () {},
-    run: () => Promise.resolve(0),
-    stopSignal: () => new Promise(() => undefined),
-  }
+  })
   const code = await runCommand(context, [...words, '--json'])
-  const lines = out.split('\n').filter((line) => line !== '')
+  const lines = context.printed.out.split('\n').filter((line) => line !== '')
   return { code, lines: lines.map((line) => JSON.parse(line) as Json) }
 }
 
