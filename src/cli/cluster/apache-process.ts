@@ -15,7 +15,7 @@ import {
   settingsArgument,
   workingDirectoryOf,
 } from '../../platform/process-table.ts'
-import { realPath } from './process.ts'
+import { realPath } from './real-path.ts'
 
 const POLL_INTERVAL_MS = 100
 const STARTED = 'Kafka Server started'

@@ -29,7 +29,7 @@ import {
   writePlan,
   likeOf,
 } from './plan.ts'
-import { stopOrphanedNodes } from './process.ts'
+import { stopOrphanedNodes } from './pid-files.ts'
 import { rejectIfRetired } from './retirement.ts'
 import { keepUserFiles } from '../shared/user-files.ts'
 import { rejectEdits } from './edited-files.ts'
