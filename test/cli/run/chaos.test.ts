@@ -249,7 +249,8 @@ test('a command that cannot start is reported once', async () => {
 })
 
 test('--report works without --chaos, and is checked before the command runs', async () => {
-  const run = await samsaRun('--report /out/report.json', async () => 3)
+  const failing: Command = (environment) => onFirstBroker(environment).then(() => 3)
+  const run = await samsaRun('--report /out/report.json', failing)
   expect([run.exitCode, run.error]).toEqual([3, ''])
   expect(run.report()).toMatchObject({ outcome: 'failed', rounds: [{ name: 'calm' }] })
   const invalid = await samsaRun('--report /', async () => 0)
