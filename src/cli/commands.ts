@@ -339,7 +339,9 @@ export async function runCommand(
 ): Promise<number> {
   try {
     return await dispatch(withEscapedOutput(context), words)
-  } catch (error) {
+  } catch (thrown) {
+    // As after a `finally` block, a failure to close something replaces the earlier error.
+    const error: unknown = thrown instanceof SuppressedError ? thrown.error : thrown
     if (!(error instanceof StartFailure)) throw error
     const { log } = withServerLog({ ...context, log: context.error })
     const isTutorial = words[0] === 'start' && context.environment[LAYOUT_VARIABLE]

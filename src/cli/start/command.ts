@@ -155,15 +155,13 @@ async function runBroker(
     log.info('Startup was interrupted before the broker was ready', { signal: given })
     return 0
   }
-  let console: ConsolePort | undefined
-  try {
-    await ports.serve(clientAddressOf(config, broker), targetOf(config, broker.listeners))
-    console = await consoleOf(environment, options, broker, ports.registry)
-  } catch (error) {
-    await ports.stop()
-    await broker.stop()
-    throw error
-  }
+  let signal: string | undefined
+  await using running = new AsyncDisposableStack()
+  running.defer(() => broker.stop({ withAll: signal === CLUSTER_SHUTDOWN }))
+  running.defer(() => ports.stop())
+  await ports.serve(clientAddressOf(config, broker), targetOf(config, broker.listeners))
+  const console = await consoleOf(environment, options, broker, ports.registry)
+  running.defer(() => console?.close())
   const details = detailsOf(config, broker, ports, console?.port)
   const applySeed = seeding?.applyAgain
   registration.ready({ details, ...boundPorts(config, broker, details), applySeed, broker })
@@ -177,13 +175,11 @@ async function runBroker(
   events.isServing = true
   problems.ready()
   context.ready(report)
-  const signal = await Promise.race([stopSignal, failure])
+  signal = await Promise.race([stopSignal, failure])
   events.isServing = false
   await diagnostics.stop()
   log.info('Stopping', { signal })
-  console?.close()
-  await ports.stop()
-  await broker.stop({ withAll: signal === CLUSTER_SHUTDOWN })
+  await running.disposeAsync()
   log.info(`[KafkaServer id=${broker.nodeId}] shut down completed`)
   // After a fatal failure, such as being unable to write the metadata log, exit with an error so
   // that a supervisor restarts the broker.

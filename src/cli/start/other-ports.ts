@@ -42,8 +42,13 @@ export class OtherPorts {
   readonly #proxy: ProxyEndpoint | undefined
   readonly #ownBroker: OwnBroker | undefined
   readonly #seeding: Seeding | undefined
+  readonly #opened: AsyncDisposableStack
 
-  private constructor({ mqtt, control, registry, proxy, own, seeding }: OpenPorts) {
+  private constructor(
+    { mqtt, control, registry, proxy, own, seeding }: OpenPorts,
+    opened: AsyncDisposableStack,
+  ) {
+    this.#opened = opened
     this.#seeding = seeding
     this.#proxy = proxy
     this.#registry = registry
@@ -56,27 +61,23 @@ export class OtherPorts {
    * Opens the requested ports, loading only the add-ons that they need. Rejects with StartFailure.
    */
   static async take(environment: PortEnvironment, options: PortOptions): Promise<OtherPorts> {
+    await using opened = new AsyncDisposableStack()
     const control = await takeControl(environment, options['control-port'])
-    let registry: RegistryEndpoint | undefined
-    let proxy: ProxyEndpoint | undefined
-    try {
-      const ports = [options['mqtt-port'], options['schema-registry-port'], options['rest-port']]
-      const { seeding } = environment
-      const hasClients = seeding !== undefined || ports.some((port) => port !== undefined)
-      const own = hasClients
-        ? (control ?? (await import('./own-broker.ts')).ownBroker(undefined, seeding?.network()))
-        : undefined
-      seeding?.attach(own!, environment.usedIds)
-      registry = await takeRegistry(environment, options['schema-registry-port'], own)
-      proxy = await takeProxy(environment, options['rest-port'], own)
-      const mqtt = await takeMqtt(environment, options, own)
-      return new OtherPorts({ mqtt, control, registry, proxy, own, seeding })
-    } catch (error) {
-      await proxy?.stop()
-      await registry?.stop()
-      await control?.stop()
-      throw error
-    }
+    opened.defer(() => control?.stop())
+    const ports = [options['mqtt-port'], options['schema-registry-port'], options['rest-port']]
+    const { seeding } = environment
+    const hasClients = seeding !== undefined || ports.some((port) => port !== undefined)
+    const own = hasClients
+      ? (control ?? (await import('./own-broker.ts')).ownBroker(undefined, seeding?.network()))
+      : undefined
+    seeding?.attach(own!, environment.usedIds)
+    const registry = await takeRegistry(environment, options['schema-registry-port'], own)
+    opened.defer(() => registry?.stop())
+    const proxy = await takeProxy(environment, options['rest-port'], own)
+    opened.defer(() => proxy?.stop())
+    const mqtt = await takeMqtt(environment, options, own)
+    opened.defer(() => mqtt?.stop())
+    return new OtherPorts({ mqtt, control, registry, proxy, own, seeding }, opened.move())
   }
 
   /** The function that starts the broker, if these ports need access to its internals. */
@@ -125,10 +126,7 @@ export class OtherPorts {
 
   async stop(): Promise<void> {
     this.#seeding?.stop()
-    await this.#mqtt?.stop()
-    await this.#proxy?.stop()
-    await this.#registry?.stop()
-    await this.#control?.stop()
+    await this.#opened.disposeAsync()
   }
 }
 
