@@ -12,6 +12,10 @@ const IS_BUILT = isUpToDate(path.resolve())
 /** Otherwise each worker bundles the command once, because loading its modules takes seconds. */
 let bundle: Promise<string> | undefined
 
+const SOURCE_MAIN = "import { main } from './src/cli/main.ts'\nmodule.exports = { main }"
+const BUILT_MAIN = `module.exports = require(${JSON.stringify(path.resolve('bin/code-cache.cjs'))})
+  .loadWithCodeCache(${JSON.stringify(path.resolve('dist/cli.cjs'))}).exports`
+
 /** Returns a directory that is removed when the test finishes. */
 export function scratchDirectory(): string {
   const directory = mkdtempSync(path.join(tmpdir(), 'samsa-'))
@@ -21,10 +25,16 @@ export function scratchDirectory(): string {
 
 /** Returns the script of the `samsa` command. It exists until the test finishes. */
 export async function samsaProgram(): Promise<string> {
-  if (IS_BUILT) return path.resolve('bin/samsa')
+  return IS_BUILT ? path.resolve('bin/samsa') : programAroundMain('main()')
+}
+
+/** Like `samsaProgram`, for a CommonJS `script` that calls the command's `main` itself. */
+export async function programAroundMain(script: string): Promise<string> {
   const program = path.join(scratchDirectory(), 'samsa.cjs')
-  bundle ??= sourceProgram("import { main } from './src/cli/main.ts'\nmain()", [KEEP_MODULE_URLS])
-  writeFileSync(program, await bundle)
+  const definition = IS_BUILT
+    ? BUILT_MAIN
+    : await (bundle ??= sourceProgram(SOURCE_MAIN, [KEEP_MODULE_URLS]))
+  writeFileSync(program, `${definition}\n{\nconst { main } = module.exports\n${script}\n}`)
   return program
 }
 

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { runProgram, startProgram } from '../../../examples/lib/programs.ts'
+import { LOAD_SOURCE } from '../../support/source-process.ts'
 
 const PROGRAMS = new URL('../../../examples/lib/programs.ts', import.meta.url)
 
@@ -33,7 +34,7 @@ test('a setup command ends when the launcher is killed', async () => {
   const setup = `net.connect(${(server.address() as AddressInfo).port}, '127.0.0.1').resume()`
   const script = `import { runProgram } from ${JSON.stringify(PROGRAMS)}
     await runProgram('setup', ${JSON.stringify([process.execPath, '-e', setup])})`
-  const launcher = spawn(process.execPath, ['--import=tsx', '--input-type=module', '-e', script])
+  const launcher = spawn(process.execPath, [LOAD_SOURCE, '--input-type=module', '-e', script])
   const [socket] = (await once(server, 'connection')) as [Socket]
   onTestFinished(() => void socket.destroy())
 

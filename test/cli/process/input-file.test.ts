@@ -21,7 +21,7 @@ test('every reading of a redirected file starts where the shell has stopped read
   readSync(file, Buffer.alloc('title\n'.length))
   const { stdout, stderr } = spawnSync(
     process.execPath,
-    ['--import', 'tsx', '--input-type=module', '--eval', PROGRAM],
+    ['--input-type=module', '--eval', PROGRAM],
     { stdio: [file, 'pipe', 'pipe'], encoding: 'utf8' },
   )
   expect(stdout, stderr).toBe('row\n'.repeat(3))

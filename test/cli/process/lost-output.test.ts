@@ -7,17 +7,21 @@ import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test, type TestContext } from 'vitest'
 import { skipWithout, skipWithoutPrograms } from '../../support/platform.ts'
-import { scratchDirectory } from '../../support/samsa-process.ts'
+import { programAroundMain, scratchDirectory } from '../../support/samsa-process.ts'
 import { sourceProgram, startSource } from '../../support/source-process.ts'
 
 const LIFE = "import * as life from './src/cli/process/process-life.ts'\n"
 
-/** Runs a Python `driver` that has a pseudo-terminal, and `command` to start `script`. */
-async function onTerminal(context: TestContext, script: string, driver: string) {
-  skipWithout(context, '/proc')
-  skipWithoutPrograms(context, 'python3')
+async function bundled(script: string): Promise<string> {
   const program = path.join(scratchDirectory(), 'program.cjs')
   writeFileSync(program, await sourceProgram(script))
+  return program
+}
+
+/** Runs a Python `driver` that has a pseudo-terminal, and `command` to start `program`. */
+async function onTerminal(context: TestContext, program: string, driver: string) {
+  skipWithout(context, '/proc')
+  skipWithoutPrograms(context, 'python3')
   const setup = `
 import os, pty, select, subprocess, sys, termios, tty
 from subprocess import PIPE, Popen
@@ -51,7 +55,9 @@ tty.setraw(slave)
 print(subprocess.call(command, stdout=master, stderr=master))
 os.write(master, b'.end')
 shown(slave)`
-  expect(await onTerminal(context, script, driver)).toBe('1\nsamsa: Port 9092 is taken')
+  expect(await onTerminal(context, await bundled(script), driver)).toBe(
+    '1\nsamsa: Port 9092 is taken',
+  )
 })
 
 test.for([
@@ -63,9 +69,8 @@ test.for([
   ['crashes', 'throw new Error("a bug")', /Error: a bug/],
 ] as const)('a command that %s in a pipeline with a pager', async ([, last, expected], context) => {
   const script = `
-    import { execSync } from 'node:child_process'
-    import { writeSync } from 'node:fs'
-    import { main } from './src/cli/main.ts'
+    const { execSync } = require('node:child_process')
+    const { writeSync } = require('node:fs')
     process.argv[2] = '--version'
     main().then(() => process.stdin.resume().on('end', () => { ${last} }))`
   const driver = `
@@ -78,19 +83,18 @@ child.communicate()
 print(termios.tcgetattr(slave) == normal, child.returncode, flush=True)
 os.write(slave, b'.end')
 shown(master)`
-  expect(await onTerminal(context, script, driver)).toMatch(expected)
+  expect(await onTerminal(context, await programAroundMain(script), driver)).toMatch(expected)
 })
 
 test('samsa run in a pipeline restores a terminal that its command left raw', async (context) => {
   const script = `
-    import { main } from './src/cli/main.ts'
     process.argv.push('run', '--', 'sh', '-c', 'stty raw -echo; exit 3')
     main()`
   const driver = `
 normal = termios.tcgetattr(slave)
 print(subprocess.run(command, stdin=slave, stdout=PIPE, stderr=PIPE).returncode)
 print(termios.tcgetattr(slave) == normal)`
-  expect(await onTerminal(context, script, driver)).toBe('3\nTrue\n')
+  expect(await onTerminal(context, await programAroundMain(script), driver)).toBe('3\nTrue\n')
 })
 
 test('counts the dropped lines of an unread log, and keeps room for an error', async (context) => {
@@ -99,8 +103,7 @@ test('counts the dropped lines of an unread log, and keeps room for an error', a
     life.limitLog({ hasResults: true })
     for (let i = 0; i < 10_000; i++) life.logLine('x'.repeat(1000) + '\\n')
     life.printError('samsa: The reason\\n')`
-  const program = path.join(scratchDirectory(), 'program.cjs')
-  writeFileSync(program, await sourceProgram(script))
+  const program = await bundled(script)
   // The reader starts when the program has written everything.
   const shell =
     '"$0" -r "$1" -e "fs.writeSync(3, os.EOL)" 2>&1 3>"$1.done" | { read _ <"$1.done"; cat; }'
