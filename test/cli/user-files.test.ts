@@ -1,7 +1,7 @@
 // Runs every command that generates files in a folder where a user has files of the same names.
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { expect, test } from 'vitest'
+import { expect } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { writeApacheFiles } from '../../src/cli/cluster/hand-over/apache-folder.ts'
 import { settingsForApache } from '../../src/cli/cluster/hand-over/goals.ts'
@@ -16,6 +16,7 @@ import { readOverride, writeOverride } from '../../src/cli/compose/override-file
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { load, startTarget } from '../addons/seed/harness.ts'
 import { clusterPort, startCommand } from '../security/running-command.ts'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { sampleAt } from '../support/sample-at.ts'
 import { samsaProcess, scratchDirectory } from '../support/samsa-process.ts'
 import { type FakeContext, fakeContext } from './fake-context.ts'
@@ -127,7 +128,7 @@ function filesIn(root: string): string[] {
   return names.filter((name) => statSync(path.join(root, name)).isFile())
 }
 
-test.each(Object.keys(COMMANDS))("%s destroys no user's file", async (name) => {
+sampledTest(6).each(Object.keys(COMMANDS))("%s destroys no user's file", async (name) => {
   const { run, refusal, only = /./ } = COMMANDS[name]!
   const sample = project()
   await run(sample, 'out')
@@ -151,7 +152,7 @@ test.each(Object.keys(COMMANDS))("%s destroys no user's file", async (name) => {
   }
 })
 
-test('learn --site keeps a page that has replaced that of an earlier export', async () => {
+fullTest('learn --site keeps a page that has replaced that of an earlier export', async () => {
   const root = project()
   await command('learn --site DIR')(root, 'out')
   writeFileSync(`${root}/out/index.html`, 'mine')
@@ -159,7 +160,7 @@ test('learn --site keeps a page that has replaced that of an earlier export', as
   expect(filesIn(`${root}/out`).filter((name) => name.endsWith('.bak'))).toEqual(['index.html.bak'])
 })
 
-test('learn --site replaces its own page after the title has been changed', async () => {
+fullTest('learn --site replaces its own page after the title has been changed', async () => {
   const root = project()
   await command('learn --site DIR')(root, 'out')
   const page = `${root}/out/index.html`

@@ -5,6 +5,7 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileS
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeEach, expect, test } from 'vitest'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { skipWithout } from '../support/platform.ts'
 
 const bin = path.resolve(import.meta.dirname, '../../docker/bin')
@@ -55,7 +56,7 @@ test('kafka-configs --zookeeper connects to the inter-broker listener instead', 
   )
 })
 
-test.each([
+sampledTest(3).each([
   [{ SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: 'broker:9092' }, 'schema-registry'],
   [{ KAFKA_REST_ZOOKEEPER_CONNECT: 'zk:2181' }, 'rest-proxy'],
   [{ ROLE_OF_SAMSA: 'schema-registry', KAFKA_BROKER_ID: '1' }, 'schema-registry'],
@@ -80,7 +81,7 @@ function imageRoot(files: Record<string, string>, executable: string[] = []) {
   return { TEST_IMAGE_ROOT: root }
 }
 
-test.each([
+sampledTest(2).each([
   ['-z -w 2 broker 29092', '2'],
   ['-zvw3 broker 29092', '3'],
   ['broker 29092 -z -w 4', '4'],
@@ -90,7 +91,7 @@ test.each([
   expect(run(path.join(bin, 'nc'), line.split(' ')).stdout).toBe(`${seconds} broker 29092\n`)
 })
 
-test.each([
+sampledTest(2).each([
   ['kafka-ready -b a:1 3 20', '--bootstrap-server a:1 --brokers 3 --wait 20'],
   [
     'kafka-ready 1 5 --bootstrap_broker_list=SSL://a:1,SSL://b:2 -c /dev/null',
@@ -182,7 +183,7 @@ test('init scripts run once on a volume at /bitnami that is still empty', () => 
   expect([start(), start()]).toEqual(['ran\n', ''])
 })
 
-test.each([
+sampledTest(2).each([
   [{ '/data/meta.properties': '' }, {}, true],
   [{ '/own/meta.properties': '' }, { KAFKA_LOG_DIRS: '/own,/other' }, true],
   [{ '/data/meta.properties': '' }, { KAFKA_LOG_DIRS: '/own' }, false],
@@ -205,12 +206,17 @@ test('a folder mounted at /seed becomes the seed of the broker', () => {
   expect(start().stdout).toBe(`samsa-volume samsa start --seed=${home}/seed --memory\n`)
 })
 
-test("the entry point passes Samsa's commands to Samsa, even if the system has the same name", () => {
-  program('samsa', 'echo samsa "$@"')
-  for (const name of ['topics', 'groups', 'export', 'help', 'status', 'logs']) {
-    expect(run(path.join(bin, 'samsa-entrypoint'), [name, '-x']).stdout).toBe(`samsa ${name} -x\n`)
-  }
-})
+fullTest(
+  "the entry point passes Samsa's commands to Samsa, even if the system has the same name",
+  () => {
+    program('samsa', 'echo samsa "$@"')
+    for (const name of ['topics', 'groups', 'export', 'help', 'status', 'logs']) {
+      expect(run(path.join(bin, 'samsa-entrypoint'), [name, '-x']).stdout).toBe(
+        `samsa ${name} -x\n`,
+      )
+    }
+  },
+)
 
 test.each([
   ['tini', 0],

@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
+import { sampledTest } from '../support/full-test.ts'
 import { skipWithout } from '../support/platform.ts'
 
 const script = path.resolve(import.meta.dirname, '../../docker/bin/samsa-volume')
@@ -47,7 +48,7 @@ function select({ mounts, mode = 'rw', files = {}, variables }: Layout) {
 }
 
 describe('the data directory of a container', () => {
-  test.each([
+  sampledTest(4).each([
     ['/bitnami', '/bitnami/kafka/data'],
     ['/bitnami/kafka', '/bitnami/kafka/data'],
     ['/bitnami/kafka/data', '/bitnami/kafka/data'],

@@ -20,6 +20,7 @@ import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { temporaryFolder } from '../cli/exercise/temporary-folder.ts'
 import { fakeContext } from '../cli/fake-context.ts'
 import { applying, BUGS, STALLS } from '../e2e/course/bugs.ts'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { minimalBroker, SOLUTION } from '../support/minimal-broker.ts'
 import { sampleOf } from '../support/sample.ts'
 
@@ -57,7 +58,7 @@ test('every planted bug still applies to our solution', () => {
   }
 })
 
-test('a loss names the record, its events and the logs, within 80 columns', async () => {
+fullTest('a loss names the record, its events and the logs, within 80 columns', async () => {
   const [, , ...edits] = BUGS['wipes-and-recopies']!
   const command = await minimalBroker(temporaryFolder(), applying(edits))
   const { exitCode, out } = await samsa([
@@ -94,7 +95,7 @@ test('the stress finds a race, prints its seed, and keeps the files on request',
   expect(out).not.toContain('Hint')
 })
 
-test.each([
+sampledTest(2).each([
   ['pads-segment', /^$/],
   ['absolute-index-offsets', /index file/],
 ])('only a wrong index gets the hint about the index: %s', async (bug, hint) => {
@@ -195,7 +196,7 @@ test('Ctrl-C ends brokers that hang, deletes their files, and prints the report'
   expect(nodes.filter(([, pid, folder]) => isAlive(Number(pid)) || existsSync(folder!))).toEqual([])
 })
 
-test.each([
+fullTest.each([
   ['never-connected', 'setInterval(() => {}, 1000)', '1'],
   ['crashed', 'process.exitCode = 1', '100'],
 ])('a broker that never listens is started only once: %s', async (reason, script, timeout) => {
@@ -210,7 +211,7 @@ test.each([
   expect(exitCode).toBe(1)
 })
 
-test('--through 1 continues after a failure, and prints a line for each scenario', async () => {
+fullTest('--through 1 continues after a failure, and prints a line for each scenario', async () => {
   const [, , ...edits] = BUGS['accepts-any-version']!
   const command = await minimalBroker(temporaryFolder(), applying(edits))
   const { out } = await samsa(['check', 'broker', '--through=1', ...SEEDED, '--', ...command])
@@ -244,7 +245,7 @@ test('reports a broker that outlives the command which started it', async () => 
   await expect(cluster.kill(1)).rejects.toThrow('Node 1 still listens')
 })
 
-test('the launcher carries out commands, and explains mistakes', async () => {
+fullTest('the launcher carries out commands, and explains mistakes', async () => {
   const command = await minimalBroker(temporaryFolder())
   const typed = 'kil 1\r\nkill 4\nkill 1\n\nelect 1\nelect 2\nisr 3\nstart 1\nelect 1\nlogs\nquit'
   const input = async function* () {

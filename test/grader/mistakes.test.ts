@@ -7,6 +7,7 @@ import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { documentOf } from '../testing/trace/saved.ts'
 import { fakeContext } from '../cli/fake-context.ts'
 import { temporaryFolder } from '../cli/exercise/temporary-folder.ts'
+import { fullTest } from '../support/full-test.ts'
 import { skipWithout } from '../support/platform.ts'
 
 async function check(words, more = {}) {
@@ -58,7 +59,7 @@ test('points to the address if a program fails to reach port 9092', async () => 
   expect((await reportOf('2', script)).hint).toContain('KAFKA_BOOTSTRAP_SERVERS')
 })
 
-test('names a mistyped output topic, and does not blame the commit', async () => {
+fullTest('names a mistyped output topic, and does not blame the commit', async () => {
   const body = `await send('invoice', { key, value }); console.log('idle')`
   const { message } = await reportOf('at-least-once', consuming('orders', body), '[2] idle')
   expect(message).toContain('the topic invoice, but the task names invoices')
@@ -79,7 +80,7 @@ test('names a mistyped input topic', async () => {
   expect(message).toContain('the topic order, but the task names orders')
 })
 
-test('fails a program that invoices an order whose quantity is not a number', async () => {
+fullTest('fails a program that invoices an order whose quantity is not a number', async () => {
   const body = `
     let order
     try { order = JSON.parse(value) } catch {}
@@ -94,16 +95,19 @@ test('fails a program that invoices an order whose quantity is not a number', as
   })
 })
 
-test('fails a program that handles only the first record of a batch, and shows its commit', async () => {
-  const script = `
+fullTest(
+  'fails a program that handles only the first record of a batch, and shows its commit',
+  async () => {
+    const script = `
     await producer.connect()
     await consumer.subscribe({ topic: 'orders', fromBeginning: true })
     await consumer.run({ eachBatch: async ({ batch: { messages: [{ key, value }] } }) => {
       const { id, quantity, price } = JSON.parse(value)
       await send('invoices', { key, value: JSON.stringify({ order: id, total: quantity * price }) })
     } })`
-  const { reason, id, hint, events } = await reportOf('at-least-once', script)
-  expect(reason).toBe('lost')
-  expect(hint).toContain('several records')
-  expect(events).toContainEqual(expect.stringMatching(`committed offset .*no result for ${id}`))
-})
+    const { reason, id, hint, events } = await reportOf('at-least-once', script)
+    expect(reason).toBe('lost')
+    expect(hint).toContain('several records')
+    expect(events).toContainEqual(expect.stringMatching(`committed offset .*no result for ${id}`))
+  },
+)

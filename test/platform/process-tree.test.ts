@@ -5,8 +5,8 @@ import { type AddressInfo, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { runProgram } from '../../src/cli/process/child.ts'
-import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
 import { fullTest } from '../support/full-test.ts'
+import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
 import { LOAD_SOURCE } from '../support/source-process.ts'
 import { localEnvironment } from '../support/subprocess.ts'
 
@@ -30,12 +30,15 @@ async function startLauncher(prelude = '', options = {}) {
   return { socket, stopper, exited, closed, terminate: () => handler!('SIGTERM') }
 }
 
-test("stopping a command ends its child, which would keep the command's output open", async () => {
-  const { stopper, exited, closed } = await startLauncher()
-  stopper.abort()
-  expect(await exited).not.toBe(0)
-  await closed
-})
+fullTest(
+  "stopping a command ends its child, which would keep the command's output open",
+  async () => {
+    const { stopper, exited, closed } = await startLauncher()
+    stopper.abort()
+    expect(await exited).not.toBe(0)
+    await closed
+  },
+)
 
 fullTest('SIGTERM also ends a child that the command leaves behind', async (context) => {
   skipWithout(context, 'signals')

@@ -9,6 +9,7 @@ import { alterTopicConfigs } from '../../src/client/admin/configs.ts'
 import { fixtureOf } from '../../src/testing/fixture/fixture.ts'
 import { startKafka, type TestKafka } from '../../src/testing/index.ts'
 import { topicsOf } from '../../src/testing/reset/topics-of.ts'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { packageEntry, samsaProcess, scratchDirectory } from '../support/samsa-process.ts'
 
 const SHOP = 'test/project/examples/shop'
@@ -46,7 +47,7 @@ test('a mistyped topic and a missing key fail, and the report names the file', a
   expect((await kafka.waitFor('orders')).decoded()).toEqual({ id: 7 })
 })
 
-test.each([
+sampledTest(3).each([
   [['orders'], { partitions: 3, config: COMPACT }],
   [{ orders: 6 }, { partitions: 6, config: COMPACT }],
   [
@@ -66,7 +67,7 @@ test.each([
   expect((await layouts(late)).orders).toEqual({ partitions: 3, config: COMPACT })
 })
 
-test.each([
+sampledTest(2).each([
   ['the project', {}, 0],
   ['a seed', { project: false, seed: `${SHOP}/seed` }, 2],
 ])('a topic of %s stays in every test, whichever tests declare it', async (_, options, count) => {
@@ -195,7 +196,7 @@ test("Apache Kafka's profile opens no port beyond loopback", async () => {
   expect(listeners).toMatchObject([{ host: 'localhost' }])
 })
 
-test("samsa run's REST proxy asks for the run's user, and writes to its brokers", async () => {
+fullTest("samsa run's REST proxy asks for the run's user, and writes to its brokers", async () => {
   const script = `(async () => {
     const send = (login) => fetch(process.env.REST_PROXY_URL + '/topics/events', {
       method: 'POST',
@@ -219,7 +220,7 @@ test.each([
   await expect(started({ project: folderWith(files) })).rejects.toThrow(message)
 })
 
-test('the search starts at the test file, ends at .git, and follows --no-project', async () => {
+fullTest('the search starts at the test file, ends at .git, and follows --no-project', async () => {
   const { options } = packageEntry('samsa/testing', './src/testing/index.ts')
   const entry = path.resolve(options.length === 0 ? 'dist/testing.js' : 'src/testing/index.ts')
   const script = `import { startKafka } from '${pathToFileURL(entry).href}'

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { cpSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished } from 'vitest'
 import { CONFIG_SOURCE, RESOURCE_BROKER } from '../../protocol/codes.ts'
 import { describeAcls } from '../../src/client/admin/acls.ts'
 import { describeConfigs, describeTopicConfigs } from '../../src/client/admin/configs.ts'
@@ -14,6 +14,7 @@ import { LATEST, listOffsets } from '../../src/client/index.ts'
 import { startKafka } from '../../src/testing/index.ts'
 import { repository } from '../cli/project/harness.ts'
 import { Docker, withClient } from '../docker-api/docker-client.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { samsaProgram } from '../support/samsa-process.ts'
 
 const EXAMPLES = path.resolve('test/project/examples')
@@ -173,7 +174,7 @@ describe.each([
   ['a container', container, [OF_IMAGE], ['shop', 'secured']],
   ['@EmbeddedKafka', embeddedKafka, [], ['shop', 'secured']],
 ])('%s', (_, open, parts, names) => {
-  test.each(names)('follows the rule in the project %s', async (name) => {
+  sampledTest(7).each(names)('follows the rule in the project %s', async (name) => {
     const expected = Object.assign({}, NOTHING, ...parts.map((part) => part[name]))
     expect(await observe(await open(path.join(EXAMPLES, name)))).toEqual(expected)
   })

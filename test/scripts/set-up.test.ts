@@ -7,6 +7,7 @@ import path from 'node:path'
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { whyInstall } from '../../scripts/installed-packages.mjs'
 import { lockHolder } from '../../scripts/set-up-lock.mjs'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
 import { localEnvironment } from '../support/subprocess.ts'
@@ -240,24 +241,27 @@ describe('a built clone after npm prune --omit=dev', () => {
     expect(steps()).toEqual([])
   })
 
-  test('is packed without an installation', async () => {
+  fullTest('is packed without an installation', async () => {
     for (const name of ['prepack', 'prepare']) expect((await npm(name).result).exitCode).toBe(0)
     expect(steps()).toEqual([])
   })
 
-  test('is packed without an installation after npm ci --omit=dev --ignore-scripts', async () => {
-    remove('node_modules/.cache')
-    expect((await npm('prepack').result).exitCode).toBe(0)
-    expect(steps()).toEqual([])
-  })
+  fullTest(
+    'is packed without an installation after npm ci --omit=dev --ignore-scripts',
+    async () => {
+      remove('node_modules/.cache')
+      expect((await npm('prepack').result).exitCode).toBe(0)
+      expect(steps()).toEqual([])
+    },
+  )
 
-  test('starts if dist/ was copied without the record of its build', async () => {
+  fullTest('starts if dist/ was copied without the record of its build', async () => {
     remove('node_modules/.cache')
     remove('dist/source.sha256')
     expect(await npm('start').result).toMatchObject({ exitCode: 0, error: '' })
   })
 
-  test.each([
+  sampledTest(6).each([
     ['after an edit', 'start', () => write('src/main.js', '')],
     ['without dist/', 'start', () => remove('dist')],
     ['without a runtime package', 'start', () => remove('node_modules/runtime')],
@@ -301,7 +305,7 @@ describe('npm start', () => {
     expect(steps()).toEqual(['build', 'build'])
   })
 
-  test.each([
+  sampledTest(2).each([
     ['install', 'installation', ['install', 'install', 'build']],
     ['build', 'build', ['install', 'build', 'build']],
   ])('starts no broker if the %s step fails, and repeats it', async (step, name, expected) => {
@@ -313,7 +317,7 @@ describe('npm start', () => {
     expect(steps()).toEqual(expected)
   })
 
-  test('writes nothing in a clone that another version of Node has built', async () => {
+  fullTest('writes nothing in a clone that another version of Node has built', async () => {
     await npm('start').result
     remove('.cache')
     write('other.cjs', "Object.defineProperty(process, 'version', { value: 'v99.0.0' })")
@@ -322,7 +326,7 @@ describe('npm start', () => {
     expect(fs.existsSync(path.join(root, '.cache'))).toBe(false)
   })
 
-  test('sets up nothing in the packed package, and neither does bin/samsa alone', async () => {
+  fullTest('sets up nothing in the packed package, and neither does bin/samsa alone', async () => {
     await npm('start').result
     write('src/main.js', "console.log('new')")
     const unchanged = { exitCode: 0, out: "old [ 'start' ]\n", error: '' }
@@ -348,20 +352,20 @@ describe('a built clone after git pull', () => {
     write('node_modules/tool/package.json', TOOL.replace('2.0.0', '1.0.0'))
   })
 
-  test('keeps its packages if the installation fails, and says how to start', async () => {
+  fullTest('keeps its packages if the installation fails, and says how to start', async () => {
     write('install.fails', '')
     const error = expect.stringContaining('previous build, run `node bin/samsa start`')
     expect(await npm('start').result).toEqual({ exitCode: 1, out: '', error })
     await startsOldVersion()
   })
 
-  test('keeps its packages if npm succeeds without the binaries', async () => {
+  fullTest('keeps its packages if npm succeeds without the binaries', async () => {
     write('npm/npm-cli.js', `${NPM}\nfs.rmSync('node_modules/binary-glibc', { recursive: true })`)
     expect((await npm('start').result).error).toContain('The installation failed: the packages for')
     await startsOldVersion()
   })
 
-  test('keeps its packages during an installation', async () => {
+  fullTest('keeps its packages during an installation', async () => {
     write('install.pauses', '')
     const command = npm('start')
     await command.printed('in install')
@@ -370,7 +374,7 @@ describe('a built clone after git pull', () => {
     expect((await command.result).out).toBe('new\n')
   })
 
-  test('is installed and built once by npm pack, which keeps standard output', async () => {
+  fullTest('is installed and built once by npm pack, which keeps standard output', async () => {
     for (const name of ['prepack', 'prepare']) {
       expect(await npm(name).result).toMatchObject({ exitCode: 0, out: '' })
     }
@@ -378,14 +382,17 @@ describe('a built clone after git pull', () => {
     expect(read('npm-arguments')).toContain('--dry-run=false --global=false')
   })
 
-  test('is always built by npm run build, which installs only if a package is missing', async () => {
-    await npm('build').result
-    await npm('build').result
-    expect(steps()).toEqual(['build', 'build'])
-    remove('node_modules/tool')
-    expect((await npm('build').result).exitCode).toBe(0)
-    expect(steps()).toEqual(['install', 'build'])
-  })
+  fullTest(
+    'is always built by npm run build, which installs only if a package is missing',
+    async () => {
+      await npm('build').result
+      await npm('build').result
+      expect(steps()).toEqual(['build', 'build'])
+      remove('node_modules/tool')
+      expect((await npm('build').result).exitCode).toBe(0)
+      expect(steps()).toEqual(['install', 'build'])
+    },
+  )
 
   test('is never installed by prepare, which names a missing package', async () => {
     remove('node_modules/tool')
@@ -395,7 +402,7 @@ describe('a built clone after git pull', () => {
     expect(steps()).toEqual(['build'])
   })
 
-  test('says why it cannot be set up if it is not writable', async () => {
+  fullTest('says why it cannot be set up if it is not writable', async () => {
     remove('.cache')
     write('.cache', '')
     expect((await npm('start').result).error).toMatch(
@@ -403,7 +410,7 @@ describe('a built clone after git pull', () => {
     )
   })
 
-  test('is set up by pip', async (context) => {
+  fullTest('is set up by pip', async (context) => {
     skipWithoutPrograms(context, 'python3')
     write('sdks/python/hatch_build.py', fs.readFileSync('sdks/python/hatch_build.py', 'utf8'))
     write('hatchling/builders/hooks/plugin/interface.py', 'class BuildHookInterface: root = ""')
@@ -416,7 +423,7 @@ RuntimeHook().initialize('editable', {})`
     expect(steps()).toEqual(['install', 'build'])
   })
 
-  test('is set up for the documentation site, with the packages of the site', async () => {
+  fullTest('is set up for the documentation site, with the packages of the site', async () => {
     for (const name of ['main', 'paths', 'serve']) {
       write(`site/${name}.mjs`, fs.readFileSync(`site/${name}.mjs`, 'utf8'))
     }
@@ -439,7 +446,7 @@ describe('npm test', () => {
     expect(steps()).toEqual(['install', 'build'])
   })
 
-  test('repeats the build of an installation, but no later build that has failed', async () => {
+  fullTest('repeats the build of an installation, but no later build that has failed', async () => {
     write('build.fails', '')
     await npm('test').result
     remove('build.fails')
@@ -454,19 +461,22 @@ describe('npm test', () => {
 })
 
 describe('two commands', () => {
-  test.each(['install', 'build'])('take turns if one arrives during the %s', async (step) => {
-    write(`${step}.pauses`, '')
-    const first = npm('test')
-    await first.printed(`in ${step}`)
-    const second = npm('start')
-    await second.printed(`samsa: waiting for process ${first.child.pid},`)
-    remove(`${step}.pauses`)
-    expect((await first.result).exitCode).toBe(0)
-    expect((await second.result).out).toBe("old [ 'start' ]\n")
-    expect(steps()).toEqual(['install', 'build'])
-  })
+  sampledTest(2).each(['install', 'build'])(
+    'take turns if one arrives during the %s',
+    async (step) => {
+      write(`${step}.pauses`, '')
+      const first = npm('test')
+      await first.printed(`in ${step}`)
+      const second = npm('start')
+      await second.printed(`samsa: waiting for process ${first.child.pid},`)
+      remove(`${step}.pauses`)
+      expect((await first.result).exitCode).toBe(0)
+      expect((await second.result).out).toBe("old [ 'start' ]\n")
+      expect(steps()).toEqual(['install', 'build'])
+    },
+  )
 
-  test('set up once if they start together after a killed one', async () => {
+  fullTest('set up once if they start together after a killed one', async () => {
     write(`.cache/set-up/${spawnSync(process.execPath, ['--version']).pid}`, '')
     const results = await Promise.all([npm('test').result, npm('start').result])
     expect(results.map(({ exitCode }) => exitCode)).toEqual([0, 0])
@@ -482,7 +492,7 @@ describe('two commands', () => {
   })
 })
 
-test.for([
+fullTest.for([
   ['SIGINT', 130],
   ['SIGTERM', 143],
 ] as const)(
@@ -502,14 +512,14 @@ test.for([
   },
 )
 
-test('npm finds the files that .npmrc names by a relative path', async () => {
+fullTest('npm finds the files that .npmrc names by a relative path', async () => {
   write('.npmrc', 'cache = .npm-cache\r\ncafile=${CA_FILE}\r\noffline=true\r\n')
   expect((await npm('test').result).exitCode).toBe(0)
   const cache = JSON.stringify(path.join(fs.realpathSync(root), '.npm-cache'))
   expect(read('npm-settings')).toBe(`cache = ${cache}\r\ncafile=\${CA_FILE}\r\noffline=true\r\n`)
 })
 
-test('a build that watches for changes does not keep other commands waiting', async () => {
+fullTest('a build that watches for changes does not keep other commands waiting', async () => {
   install()
   write('build.pauses', '')
   const watching = npm('build', '--pages', '--watch')
@@ -519,7 +529,7 @@ test('a build that watches for changes does not keep other commands waiting', as
   await watching.result
 })
 
-test('Maven bundles the current source, unless it is given a staged runtime', async () => {
+fullTest('Maven bundles the current source, unless it is given a staged runtime', async () => {
   const maven = ['sdks/java/bundle-runtime.mjs', 'target', 'classes']
   await npm('start').result
   write('src/main.js', "console.log('new')")

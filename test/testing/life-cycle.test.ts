@@ -33,7 +33,7 @@ fullTest('a subtest keeps the faults of its parent, and its failure names the re
   expect(output).toMatch(/the only broker is stopped.*use describe\(\) for the parent/s)
 })
 
-test.each([
+fullTest.each([
   ['with a fault', "kafka.faults.add({ api: 'Produce', then: 'hang' })", true],
   ['with a hazard', "kafka.hazards.add('lost-ack')", true],
   ['without either', '', false],

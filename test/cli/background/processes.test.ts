@@ -9,9 +9,9 @@ import { requestStatus } from '../../../src/cli/shared/background-control.ts'
 import { processOf } from '../../../src/platform/process-table.ts'
 import { MAX_SERVER_LOG_BYTES } from '../../../src/cli/start/server-log.ts'
 import { clusterPort } from '../../security/running-command.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { samsaProgram } from '../../support/samsa-process.ts'
-import { fullTest } from '../../support/full-test.ts'
 
 const home = fs.realpathSync(fs.mkdtempSync(path.join(tmpdir(), 'samsa-')))
 // The search for a project's broker must end here.
@@ -88,7 +88,7 @@ fullTest.each([[[]], [['--memory']]])(
   },
 )
 
-test("commands in a subfolder use the project's broker", async () => {
+fullTest("commands in a subfolder use the project's broker", async () => {
   const folder = newFolder()
   const { port, hasExited } = await started(folder, ['--topic', 'orders'])
   const sub = path.join(folder, 'src', 'sub')
@@ -118,33 +118,36 @@ test("commands in a subfolder use the project's broker", async () => {
   expect([code, error]).toEqual([1, expect.stringMatching(`is stopped.*\\s+localhost:${port}`)])
 })
 
-test('commands insist on a broker in memory only if it was killed, or has data on disk', async () => {
-  const folder = newFolder()
-  async function runAndStop(words: string[]) {
-    const broker = await started(folder, words)
-    expect((await samsa(folder, ['stop'])).code).toBe(0)
-    await broker.hasExited()
-    return broker
-  }
-  async function expectRefusal({ port }) {
-    const { code, error } = await samsa(folder, ['topics'])
-    expect([code, error]).toEqual([1, expect.stringMatching(`is stopped.*\\s+localhost:${port}`)])
-  }
-  // This runs no command, because that would reach a real broker on port 9092.
-  const { data } = await runAndStop(['--memory'])
-  const record = JSON.parse(fs.readFileSync(path.join(data, '.samsa-broker'), 'utf8'))
-  expect(record).toEqual({ ports: { port: expect.any(Number) }, isProject: true })
+fullTest(
+  'commands insist on a broker in memory only if it was killed, or has data on disk',
+  async () => {
+    const folder = newFolder()
+    async function runAndStop(words: string[]) {
+      const broker = await started(folder, words)
+      expect((await samsa(folder, ['stop'])).code).toBe(0)
+      await broker.hasExited()
+      return broker
+    }
+    async function expectRefusal({ port }) {
+      const { code, error } = await samsa(folder, ['topics'])
+      expect([code, error]).toEqual([1, expect.stringMatching(`is stopped.*\\s+localhost:${port}`)])
+    }
+    // This runs no command, because that would reach a real broker on port 9092.
+    const { data } = await runAndStop(['--memory'])
+    const record = JSON.parse(fs.readFileSync(path.join(data, '.samsa-broker'), 'utf8'))
+    expect(record).toEqual({ ports: { port: expect.any(Number) }, isProject: true })
 
-  const killed = await started(folder, ['--memory'])
-  process.kill(killed.pid, 'SIGKILL')
-  await killed.hasExited()
-  await expectRefusal(killed)
+    const killed = await started(folder, ['--memory'])
+    process.kill(killed.pid, 'SIGKILL')
+    await killed.hasExited()
+    await expectRefusal(killed)
 
-  await runAndStop([])
-  await expectRefusal(await runAndStop(['--memory']))
-})
+    await runAndStop([])
+    await expectRefusal(await runAndStop(['--memory']))
+  },
+)
 
-test("seed uses the registry of the project's broker, and names it in its advice", async () => {
+fullTest("seed uses the registry of the project's broker, and names it in its advice", async () => {
   const folder = newFolder()
   await started(folder, ['--schema-registry-port', '0'])
   fs.mkdirSync(path.join(folder, 'seed'))

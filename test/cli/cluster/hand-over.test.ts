@@ -159,33 +159,36 @@ test('moves nodes to Apache Kafka and back one at a time, waiting for a full ISR
   expect(state.stops).toEqual(Array(6).fill(true))
 })
 
-test('status, kill and restart work in a cluster that mixes Samsa and Apache Kafka', async () => {
-  const { state, on, goal, status } = await scene()
-  await done(roll(on, goal, [2]))
-  for (const node of [2, 3]) {
-    await done(on.send({ name: 'kill', node }))
-    await done(on.send({ name: 'restart', node }))
-  }
-  expect(state.starts).toEqual(['apache 2', 'apache 2', 'samsa 3'])
-  const lines = renderView(
-    { status: await status(), controller: null, partitions: [] },
-    { height: 24 },
-  )
-  expect(lines.slice(2).map((line) => line.split(/ {2,}/).at(-1))).toEqual([
-    'program',
-    'Samsa',
-    APACHE,
-    'Samsa',
-  ])
-  await expect(on.send({ name: 'leave' })).rejects.toThrow(
-    'cannot exit yet, because some nodes have not been handed over to Apache Kafka',
-  )
-  // A node that is already down moves back immediately, without waiting for its own replicas.
-  await done(on.send({ name: 'kill', node: 2 }))
-  expect(await done(clusterFindings(on, toSamsa(on), [2]))).toEqual([])
-  await done(roll(on, toSamsa(on), []))
-  expect(state.starts.at(-1)).toBe('samsa 2')
-})
+fullTest(
+  'status, kill and restart work in a cluster that mixes Samsa and Apache Kafka',
+  async () => {
+    const { state, on, goal, status } = await scene()
+    await done(roll(on, goal, [2]))
+    for (const node of [2, 3]) {
+      await done(on.send({ name: 'kill', node }))
+      await done(on.send({ name: 'restart', node }))
+    }
+    expect(state.starts).toEqual(['apache 2', 'apache 2', 'samsa 3'])
+    const lines = renderView(
+      { status: await status(), controller: null, partitions: [] },
+      { height: 24 },
+    )
+    expect(lines.slice(2).map((line) => line.split(/ {2,}/).at(-1))).toEqual([
+      'program',
+      'Samsa',
+      APACHE,
+      'Samsa',
+    ])
+    await expect(on.send({ name: 'leave' })).rejects.toThrow(
+      'cannot exit yet, because some nodes have not been handed over to Apache Kafka',
+    )
+    // A node that is already down moves back immediately, without waiting for its own replicas.
+    await done(on.send({ name: 'kill', node: 2 }))
+    expect(await done(clusterFindings(on, toSamsa(on), [2]))).toEqual([])
+    await done(roll(on, toSamsa(on), []))
+    expect(state.starts.at(-1)).toBe('samsa 2')
+  },
+)
 
 fullTest(
   'rolls back a node that fails to start with Apache Kafka, and can resume later',
@@ -332,7 +335,7 @@ test('a move plan uses the target replicas of a reassignment in progress', async
   expect(goalsOn(2, 3)).toEqual([[3, 2]])
 })
 
-test('Ctrl-C finishes the current node, then reports the state and how to resume', async () => {
+fullTest('Ctrl-C finishes the current node, then reports the state and how to resume', async () => {
   const { state, on, goal, programs } = await scene()
   let interrupt
   const signal = new Promise((resolve) => (interrupt = resolve))

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { clusterPort } from '../../security/running-command.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { samsaProcess, samsaProgram, scratchDirectory } from '../../support/samsa-process.ts'
 
@@ -39,7 +40,7 @@ async function startCluster(cwd: string, ...more: string[]) {
   return { launcher, closed, output, printed }
 }
 
-test.for(Object.keys(CHANGES))(
+sampledTest(3).for(Object.keys(CHANGES))(
   'exits with one line if its directory is %s',
   async (name, context) => {
     skipWithout(context, 'signals')
@@ -55,7 +56,7 @@ test.for(Object.keys(CHANGES))(
   },
 )
 
-test('keeps running while its directory is only inaccessible', async (context) => {
+fullTest('keeps running while its directory is only inaccessible', async (context) => {
   skipWithout(context, 'signals')
   const cwd = scratchDirectory()
   mkdirSync(`${cwd}/project`)
@@ -76,7 +77,7 @@ test('keeps running while its directory is only inaccessible', async (context) =
   expect(await closed).toEqual([0, null])
 })
 
-test('waits for its directory to return while all nodes are stopped', async (context) => {
+fullTest('waits for its directory to return while all nodes are stopped', async (context) => {
   skipWithout(context, 'signals')
   const cwd = scratchDirectory()
   const { launcher } = await startCluster(cwd)
@@ -100,7 +101,7 @@ test.runIf(process.platform === 'linux')('does not wait for a deleted directory'
   expect(output.error).not.toContain('within a minute')
 })
 
-test('does not wait for a directory that was emptied in its place', async (context) => {
+fullTest('does not wait for a directory that was emptied in its place', async (context) => {
   skipWithout(context, 'signals')
   const cwd = scratchDirectory()
   const { closed, output } = await startCluster(cwd)

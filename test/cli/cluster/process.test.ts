@@ -12,6 +12,7 @@ import { startProcess } from '../../../src/cli/cluster/process.ts'
 import { problemReporter } from '../../../src/cli/start/launcher-reports.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -19,7 +20,7 @@ import { fakeContext } from '../fake-context.ts'
 const directory = mkdtempSync(path.join(tmpdir(), 'samsa-cluster-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
-test('a paused node left behind by a killed launcher is resumed and exits', async (context) => {
+fullTest('a paused node left behind by a killed launcher is resumed and exits', async (context) => {
   skipWithout(context, 'signals')
   const program = "process.on('disconnect', () => process.exit(7)); process.send('ready')"
   const words = ['-e', program, settingsFile(directory, 2)]
@@ -87,7 +88,7 @@ async function runNode(source: string) {
   return { why, printed: context.printed.error }
 }
 
-test.each([
+sampledTest(3).each([
   [
     [{ failure: { message: 'Any words.', takenPort: { port: 9093, holder: 'process 7' } } }],
     /^Port 9093 is taken\. Stop process 7, .* another --port\.$/,

@@ -2,6 +2,7 @@
 import { appendFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { clusterPort, startCommand } from '../../security/running-command.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { samsaProcess, scratchDirectory } from '../../support/samsa-process.ts'
 
@@ -11,7 +12,7 @@ const start = (cwd: string, ...more: string[]) =>
     ready: /ready after/,
   })
 
-test('remembers each setting, and does not overwrite an edit', async (context) => {
+fullTest('remembers each setting, and does not overwrite an edit', async (context) => {
   skipWithout(context, 'signals')
   const cwd = scratchDirectory()
   const port = await clusterPort()
@@ -34,7 +35,7 @@ test('remembers each setting, and does not overwrite an edit', async (context) =
   ])
 })
 
-test('a removed voter stays removed, and does not count toward the quorum', async (context) => {
+fullTest('a removed voter stays removed, and does not count toward the quorum', async (context) => {
   skipWithout(context, 'signals')
   const cwd = scratchDirectory()
   const port = await clusterPort()
@@ -51,7 +52,7 @@ test('a removed voter stays removed, and does not count toward the quorum', asyn
   expect(status).not.toContain('No quorum')
 })
 
-test('adding a voter keeps edits, and ties the cluster to its port', async (context) => {
+fullTest('adding a voter keeps edits, and ties the cluster to its port', async (context) => {
   skipWithout(context, 'signals')
   const cwd = scratchDirectory()
   const port = await clusterPort()

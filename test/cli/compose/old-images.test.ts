@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { loadConfig } from '../../../src/config/load.ts'
 import { KAFKA, projectWith, type Services } from './harness.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 const apply = (services: Services, ...words: string[]) => projectWith(services).apply(...words)
 const advertised = (host: string) => ({ KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://${host}:9092` })
@@ -83,16 +84,21 @@ describe('undo', () => {
     [{ type: 'bind', source: '/shop', target }],
   ]
 
-  test.each(Object.entries(DECLARED))("never hands Samsa's data to %s", async (image, declared) => {
-    const [first, second, third] = PATHS.map(choices)
-    for (const volumes of first.flatMap((a) =>
-      second.flatMap((b) => third.map((c) => [a, b, c].flat())),
-    )) {
-      const { kafka } = await apply({ kafka: { image, volumes } })
-      const anonymous = volumes.filter((mount) => !('source' in mount)).map(({ target }) => target)
-      expect([...declared, ...anonymous]).not.toContain(kafka.environment['KAFKA_LOG_DIRS'])
-    }
-  })
+  sampledTest(2).each(Object.entries(DECLARED))(
+    "never hands Samsa's data to %s",
+    async (image, declared) => {
+      const [first, second, third] = PATHS.map(choices)
+      for (const volumes of first.flatMap((a) =>
+        second.flatMap((b) => third.map((c) => [a, b, c].flat())),
+      )) {
+        const { kafka } = await apply({ kafka: { image, volumes } })
+        const anonymous = volumes
+          .filter((mount) => !('source' in mount))
+          .map(({ target }) => target)
+        expect([...declared, ...anonymous]).not.toContain(kafka.environment['KAFKA_LOG_DIRS'])
+      }
+    },
+  )
 
   test('avoids /data for an unknown image, and keeps the name of the volume', async () => {
     const { kafka } = await apply({

@@ -1,6 +1,7 @@
 // Tests what a run of `samsa compose` keeps of the previous override, after the project has changed.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
+import { sampleSize } from '../../support/sample.ts'
 import { KAFKA, projectWith, type Services } from './harness.ts'
 
 const broker = (id?: number, more = {}, zookeeper = 'zookeeper:2181') => ({
@@ -107,7 +108,7 @@ test('a second run changes nothing in a cluster that the user has configured', a
 
 test('after the advice, every volume fits its broker, and no volume is removed needlessly', async () => {
   let warnings = 0
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = 1; seed <= sampleSize(60); seed++) {
     const random = seededRandom(seed)
     const below = (limit: number) => random.uint32() % limit
     const run = changingProject()
@@ -157,5 +158,5 @@ test('after the advice, every volume fits its broker, and no volume is removed n
       }
     }
   }
-  expect(warnings).toBeGreaterThan(20)
+  expect(warnings).toBeGreaterThan(sampleSize(20))
 })

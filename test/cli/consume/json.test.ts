@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { idPrefix } from '../../../src/addons/registry/serde/wire.ts'
 import { type Bench, startBench } from '../../records/bench.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 let bench: Bench
 beforeAll(async () => {
@@ -41,7 +42,7 @@ async function topicWith(schema: object, payload: string, subject?: string) {
 const consume = (topic: string, options: string[] = [], input = {}) =>
   bench.samsa(['consume', topic, '--from-beginning', '--json', ...options], input)
 
-test.each([
+sampledTest(4).each([
   ['an int', avro('int'), 'f80a', 700],
   ['a large long', avro('long'), LARGE, '9007199254740993'],
   ['a large optional long', avro(['null', 'long']), `02${LARGE}`, '9007199254740993'],
@@ -79,7 +80,7 @@ test.each([
   ])
 })
 
-test.each([
+sampledTest(3).each([
   ['a large number in a JSON document', OBJECT, hexOf('{"v":9007199254740993}'), undefined],
   ['an unknown Protobuf field', proto('int32'), '0008077a016e', undefined],
   ['a Value that is NaN', VALUE, '000a0911000000000000f87f', undefined],

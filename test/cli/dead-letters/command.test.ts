@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { originOf } from '../../../src/addons/dead-letters/headers.ts'
 import { partitionOfKey } from '../../../src/client/index.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { createTopic } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { run } from '../run-client-command.ts'
@@ -161,7 +162,7 @@ test('changes nothing in a dry run', async () => {
   expect((await run(harness, 'groups list --json')).out).toBe('')
 })
 
-test.each([
+sampledTest(3).each([
   [
     'names no source',
     { headers: [] },

@@ -11,6 +11,7 @@ import { connectClient, produce } from '../../../src/client/index.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
 import { until } from '../../support/broker-client.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { createTopic, deleteTopic } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
@@ -45,7 +46,7 @@ function deleteBefore(harness, offset) {
 
 const statusOf = async (list) => JSON.parse((await list('--json')).out).status
 
-test.each(seedsOf(1, 12, 4))(
+test.each(seedsOf(1, 12, 1))(
   'sends each record once and in order, with kills at random points (seed %i)',
   async (seed) => {
     const random = seededRandom(seed)
@@ -75,7 +76,7 @@ test.each(seedsOf(1, 12, 4))(
   },
 )
 
-test.each([[[]], [['group.min.session.timeout.ms=20000']]])(
+sampledTest(2).each([[[]], [['group.min.session.timeout.ms=20000']]])(
   'sends each record once if three runs start together (%j)',
   async (set) => {
     const { fail, values, start } = await sceneOf({ set })
@@ -260,7 +261,7 @@ test.each([
   )
 })
 
-test('says how far it got when it is stopped, and releases the lock', async () => {
+fullTest('says how far it got when it is stopped, and releases the lock', async () => {
   const { harness, write, values, start, sendBack } = await sceneOf()
   await write(
     'dead',
@@ -278,7 +279,7 @@ test('says how far it got when it is stopped, and releases the lock', async () =
   expect(await values()).toHaveLength(5000)
 })
 
-test("waits for an earlier run's write that is not yet replicated", async () => {
+fullTest("waits for an earlier run's write that is not yet replicated", async () => {
   const cluster = await ClusterHarness.start({ nodes: 4, voters: 3 })
   await cluster.createTopic('orders', [1, 4])
   await cluster.createTopic('dead', [1])

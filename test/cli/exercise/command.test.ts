@@ -13,6 +13,7 @@ import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { documentOf } from '../../testing/trace/saved.ts'
 import { fakeContext } from '../fake-context.ts'
 import { temporaryFolder } from './temporary-folder.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 async function samsa(words, more = {}) {
   const context = fakeContext({ fs: nodeFileSystem(), clock: systemClock(), pause, ...more })
@@ -110,7 +111,7 @@ describe('samsa exercise check', () => {
     return samsa([...words, '--', process.execPath, '-e', script], more)
   }
 
-  test('names the folder of the starter if the program fails in its parent', async () => {
+  fullTest('names the folder of the starter if the program fails in its parent', async () => {
     const run = async (files: string[], ...command: string[]) => {
       const { fs, addFile } = fakeContext()
       for (const file of files) addFile(file, '')
@@ -141,7 +142,7 @@ describe('samsa exercise check', () => {
     })
   })
 
-  test('names the order that a program loses by committing first', async () => {
+  fullTest('names the order that a program loses by committing first', async () => {
     const program = path.resolve('test/e2e/exercises/programs/solutions.mjs')
     const timeline = path.join(temporaryFolder(), 'timeline.html')
     const command = [process.execPath, program, 'at-least-once', 'commit-first']
@@ -152,7 +153,7 @@ describe('samsa exercise check', () => {
     expect(out).toContain('Hint:')
   })
 
-  test('shows the transaction of the aborted order as aborted in the timeline', async () => {
+  fullTest('shows the transaction of the aborted order as aborted in the timeline', async () => {
     const program = path.resolve('test/e2e/exercises/programs/solutions.mjs')
     const timeline = path.join(temporaryFolder(), 'timeline.html')
     const command = [process.execPath, program, 'exactly-once', 'uncommitted']
@@ -163,14 +164,14 @@ describe('samsa exercise check', () => {
     expect(records.find(({ key }) => key === id)).toMatchObject({ transaction: 'aborted' })
   })
 
-  test('reports a program that never connects', async () => {
+  fullTest('reports a program that never connects', async () => {
     const { out } = await check('setInterval(() => {}, 1000)', ['--timeout', '1'], {
       pause: () => pause(1),
     })
     expect(JSON.parse(out).reason).toBe('never-connected')
   })
 
-  test('keeps the timeline of an earlier failure on Ctrl-C', async () => {
+  fullTest('keeps the timeline of an earlier failure on Ctrl-C', async () => {
     const program = path.resolve('test/e2e/exercises/programs/solutions.mjs')
     const timeline = path.join(temporaryFolder(), 'timeline.html')
     writeFileSync(timeline, 'earlier')

@@ -13,6 +13,7 @@ import {
 } from '../../broker/coordinator/group/streams/topologies.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { until } from '../../support/broker-client.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic } from '../../support/requests.ts'
 import { launch, run } from '../run-client-command.ts'
@@ -68,7 +69,7 @@ async function offsetsOfGroup(): Promise<unknown[]> {
   return partitions.map(({ offset }) => offset)
 }
 
-test.each(['consumer', 'share', 'streams'])(
+sampledTest(3).each(['consumer', 'share', 'streams'])(
   'lists, resets and deletes a %s group',
   async (type) => {
     heartbeat(type, 0)
@@ -92,7 +93,7 @@ async function restartWith(...set: string[]): Promise<void> {
   await harness.start(set)
 }
 
-test.each([
+sampledTest(3).each([
   ['3.9', 'consumer'],
   ['3.9', 'share'],
   ['4.1', 'streams'],

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { javaDouble } from '../../../src/config/value.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run } from './run-tool.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 let bench: BrokerHarness
 
@@ -30,7 +31,7 @@ test('kafka-configs alters, describes and deletes topic configs', async () => {
   )
 })
 
-test.each([
+sampledTest(3).each([
   [
     '--alter --topic pay --add-config retention=5',
     /InvalidConfigurationException: Unknown topic config name: retention/,

@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { createTopic } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { launch, run } from './run-tool.ts'
@@ -37,7 +38,7 @@ function transactional(topic: string) {
   return producer
 }
 
-test.each(['classic', 'consumer'])(
+sampledTest(2).each(['classic', 'consumer'])(
   'a %s group that has read nothing receives records sent while it was stopped',
   async (protocol) => {
     const words = `--topic ${protocol} --group ${protocol} --command-property group.protocol=${protocol}`
@@ -103,7 +104,7 @@ test.each(['P', 'PT', 'P1DT'])('rejects auto.offset.reset=by_duration:%s', async
   )
 })
 
-test('an anonymous group loses no records when a new topic matches its pattern', async () => {
+fullTest('an anonymous group loses no records when a new topic matches its pattern', async () => {
   await send('wide-1', 'a\n')
   const reader = launch(bench, 'consumer --include wide-.* --from-beginning --max-messages 2')
   await reader.until(() => reader.printed.out !== '')
@@ -112,7 +113,7 @@ test('an anonymous group loses no records when a new topic matches its pattern',
   expect(reader.printed.out).toBe('a\nb\n')
 })
 
-test('a consumer survives a broker restart and prints each record once', async () => {
+fullTest('a consumer survives a broker restart and prints each record once', async () => {
   await send('steady', 'a\n')
   const reader = launch(
     bench,

@@ -4,12 +4,13 @@ import { parseToolOptions } from '../../../src/cli/kafka-tools/options.ts'
 import { runKafkaTool, runTool, TOOLS } from '../../../src/cli/kafka-tools/tools.ts'
 import { commandLines } from '../../e2e/kafka-tools/command-lines.ts'
 import { Sandbox } from '../../e2e/kafka-tools/sandbox.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { sampleOf } from '../../support/sample.ts'
 
 const RUNS_ONLY_ONCE = /^\S+ --(delete|remove|expire|create)/
 const lines = (await commandLines()).filter(({ ownOption }) => ownOption !== undefined)
 
-test.each(Object.keys(TOOLS))('%s reads the options that it declares', async (name) => {
+sampledTest(3).each(Object.keys(TOOLS))('%s reads the options that it declares', async (name) => {
   const tool = await TOOLS[name]!()
   let sandbox = await Sandbox.start()
   onTestFinished(() => sandbox.stop())
@@ -47,7 +48,7 @@ afterAll(() => shared.stop())
 const offsets = (...all: number[]) =>
   JSON.stringify({ partitions: all.map((offset) => ({ topic: 't', partition: 0, offset })) })
 
-test.each([
+sampledTest(4).each([
   [
     'topics --list --partitions 3',
     0,

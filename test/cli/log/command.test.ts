@@ -10,6 +10,7 @@ import { writeCleanShutdown, writeMetaProperties } from '../../../storage/direct
 import { runCommand } from '../../../src/cli/commands.ts'
 import { FIRST, Planted, SECOND, THIRD } from '../../storage/inspect/planted.ts'
 import { type FakeContext, fakeContext } from '../fake-context.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 const PARTITION = '/logs/a-0'
 
@@ -72,7 +73,7 @@ describe.each(['/logs', PARTITION])('verify --segments-only %s', (path) => {
     expect(code).toBe(0)
   })
 
-  test.each<[string, string, (bytes: Buffer) => Buffer | void]>([
+  sampledTest(3).each<[string, string, (bytes: Buffer) => Buffer | void]>([
     ['torn-tail', `${THIRD}.log`, (bytes) => bytes.subarray(0, -10)],
     ['invalid-batch', `${FIRST}.log`, (bytes) => bytes.subarray(0, -10)],
     ['bad-crc', `${FIRST}.log`, (bytes) => void (bytes[100]! ^= 1)],

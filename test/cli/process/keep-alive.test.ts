@@ -4,10 +4,11 @@ import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
 import { IPC_SOCKETS_VARIABLE } from '../../../src/cli/process/console-process.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { samsaProgram } from '../../support/samsa-process.ts'
 import { startSource } from '../../support/source-process.ts'
 
-test("a broker's stop settles although only a Clock alarm is left", async () => {
+fullTest("a broker's stop settles although only a Clock alarm is left", async () => {
   // The connection is in memory, and its request is never served, so the stop waits for the alarm
   // that ends the grace period.
   const child = await startSource(

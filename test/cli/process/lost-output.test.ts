@@ -6,6 +6,7 @@ import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test, type TestContext } from 'vitest'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { skipWithout, skipWithoutPrograms } from '../../support/platform.ts'
 import { programAroundMain, scratchDirectory } from '../../support/samsa-process.ts'
 import { sourceProgram, startSource } from '../../support/source-process.ts'
@@ -60,7 +61,7 @@ shown(slave)`
   )
 })
 
-test.for([
+sampledTest(3).for([
   ['exits', '', /^True 0\n$/],
   ['has an exit listener', "process.on('exit', () => execSync('true'))", /^True 0\n$/],
   ['prints at its exit', "process.on('exit', () => writeSync(2, 'bye'))", /^True 0\nbye$/],
@@ -137,7 +138,7 @@ test('does not use the synchronous writes that Node installs for a pipe on Windo
   expect(await text(child.stdout!)).toBe('line')
 })
 
-test('SIGTERM ends a command that has finished and waits for its reader', async (context) => {
+fullTest('SIGTERM ends a command that has finished and waits for its reader', async (context) => {
   skipWithout(context, 'signals')
   const script = `${LIFE}
     life.stopSignal()

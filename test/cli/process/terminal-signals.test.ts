@@ -1,7 +1,8 @@
 // A command of `samsa env` gets each signal once, whether the terminal or a script has sent it.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { expect, test } from 'vitest'
+import { expect } from 'vitest'
+import { sampledTest } from '../../support/full-test.ts'
 import { skipWithout, skipWithoutPrograms } from '../../support/platform.ts'
 import { samsaProgram, scratchDirectory } from '../../support/samsa-process.ts'
 
@@ -29,7 +30,7 @@ first = job.stdout.readline()
 job.terminate()
 print(first + job.stdout.read() + str(job.wait()))`
 
-test.for([
+sampledTest(5).for([
   ['SIGINT', 'terminal', 'terminal'],
   ['SIGINT', 'terminal', 'file'],
   ['SIGINT', 'script', 'file'],

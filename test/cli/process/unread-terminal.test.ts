@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { fullTest } from '../../support/full-test.ts'
 import { skipWithout, skipWithoutPrograms } from '../../support/platform.ts'
 import { sourceProgram } from '../../support/source-process.ts'
 
@@ -80,7 +81,7 @@ test('an unread pipe does not block after another process has inherited it', asy
 describe.for(['own', 'shared'])('with its %s descriptor of the terminal', (access) => {
   const run = (action: string) => runOn(access, action)
 
-  test.for(['log', 'results'])('a command exits on SIGTERM with unread %s', async (kind) => {
+  fullTest.for(['log', 'results'])('a command exits on SIGTERM with unread %s', async (kind) => {
     expect(await run(kind)).toEqual([7, true, ''])
   })
 
@@ -88,7 +89,7 @@ describe.for(['own', 'shared'])('with its %s descriptor of the terminal', (acces
     expect(await run('kill')).toEqual([-9, true, ''])
   })
 
-  test('a paused terminal gets all lines in order when it resumes', async () => {
+  fullTest('a paused terminal gets all lines in order when it resumes', async () => {
     const [exitCode, isUnchanged, text] = await run('pause')
     expect([exitCode, isUnchanged]).toEqual([7, true])
     const lines = text.trimEnd().split(/\s*\n/)

@@ -5,6 +5,7 @@ import { runCommand } from '../../../src/cli/commands.ts'
 import type { CommandContext } from '../../../src/cli/shared/context.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { stablePort } from '../../support/port.ts'
 import { fakeContext } from '../fake-context.ts'
 
@@ -41,7 +42,7 @@ async function setUp(options = {}, schema: object = ORDER) {
   return Object.assign(samsa, { kafka, register, registryUrl: kafka.schemaRegistryUrl })
 }
 
-test.each([
+sampledTest(3).each([
   ['orders', '{"id":7}', ENCODED],
   ['orders --format values', '{"id":7}', ENCODED],
   ['orders --format table', 'id\n7', ENCODED],
@@ -115,7 +116,7 @@ test('consume names --raw if the registry of the project does not respond', asyn
   expect(await consume('plain')).toMatchObject({ code: 0, out: 'hello\n' })
 })
 
-test.each([
+sampledTest(3).each([
   'orders --from-beginning --follow',
   'orders plain --from-beginning --follow',
   'orders --from-beginning --follow -g a',
@@ -148,7 +149,7 @@ test('consume decodes for a terminal, and accepts bytes that only look like a sc
   })
 })
 
-test.each(['--json', '--format records'])(
+sampledTest(2).each(['--json', '--format records'])(
   'produce %s encodes a decoded record with its own schema, unless an option names one',
   async (format) => {
     const samsa = await setUp()

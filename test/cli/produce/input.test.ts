@@ -10,6 +10,7 @@ import { AVRO_FILES } from '../../addons/seed/avro-files.ts'
 import { passing } from '../../support/broker-client.ts'
 import { transactions } from '../../../src/cli/transactions/command.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { createTopic } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -237,7 +238,7 @@ async function pipeSlowly(options: string, first: string, second = '') {
   return { early, error, all: (await run(harness, 'consume t --from-beginning')).out }
 }
 
-test.each([
+sampledTest(3).each([
   ['table', 'a;b\n1;2\n', '3;4\n', '{"a":"1","b":"2"}\n'],
   ['table --columns a', '1\n', '2\n', '{"a":"1"}\n'],
   ['table --columns a,b --separator ,', '1,2\n3', ',4\n', '{"a":"1","b":"2"}\n'],

@@ -15,6 +15,7 @@ import { brokerKey, brokerKeyNames } from '../../../src/config/keys/index.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { skipWithout } from '../../support/platform.ts'
+import { sampleOf, sampleSize } from '../../support/sample.ts'
 import { fakeContext } from '../fake-context.ts'
 import { repository } from './harness.ts'
 import { projectSchema } from './schema.ts'
@@ -231,7 +232,7 @@ describe('a cloned file', () => {
   test('opens no other address or directory with any key', async () => {
     const values = ['true', 'kafka', '3', '/tmp/other', 'A://:1', '1@a:1,2@b:1', 'controller', 'A']
     let accepted = 0
-    for (const key of brokerKeyNames()) {
+    for (const key of sampleOf(brokerKeyNames())) {
       for (const value of values) {
         const planned = await plan(JSON.stringify({ set: { [key]: value } })).catch((error) => {
           if (error.exitCode !== 2) throw error
@@ -249,7 +250,7 @@ describe('a cloned file', () => {
         accepted++
       }
     }
-    expect(accepted).toBeGreaterThan(500)
+    expect(accepted).toBeGreaterThan(sampleSize(500, 20))
   })
 
   test('cannot leave the project through a link', async (testContext) => {

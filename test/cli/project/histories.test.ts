@@ -3,10 +3,11 @@
 import { expect, test, vi } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { skipWithout } from '../../support/platform.ts'
+import { sampleSize } from '../../support/sample.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { FREE_PORTS, repository } from './harness.ts'
 
-const STEPS = 14
+const STEPS = sampleSize(14, 3)
 const EDITS = ['edit the file', 'edit the seed', 'edit the seed', 'edit the schema']
 const ACTIONS = [
   'start --detach',

@@ -29,7 +29,7 @@ test('a launch has the variables that configure a broker, and those of the calle
   })
 })
 
-test.for(['background', 'foreground'])(
+fullTest.for(['background', 'foreground'])(
   'a broker in the %s keeps them until stop',
   async (where) => {
     const { root, run, ok, foreground } = await repository({ 'samsa.yaml': FILE })
@@ -111,7 +111,7 @@ test('a request to start again without the variables leaves the broker running',
   expect((await status()).state).toBe('running')
 })
 
-test('a restart after a kill requires the variables, until stop forgets them', async () => {
+fullTest('a restart after a kill requires the variables, until stop forgets them', async () => {
   const { run, ok, foreground, status } = await repository({ 'samsa.yaml': FILE })
   const startAndKill = async () => {
     const { pid, exited } = await foreground([], { env: LAUNCH })

@@ -18,7 +18,7 @@ const PAYMENTS = {
   'seed/pay.avsc': schema('int'),
 }
 
-test('init, start, env, restart, reset and stop work from a subfolder', async () => {
+fullTest('init, start, env, restart, reset and stop work from a subfolder', async () => {
   const { root, write, run, ok, status, values } = await repository({ 'src/app/main.js': '' })
   const inside = { folder: 'src/app' }
   await ok('init')

@@ -1,6 +1,7 @@
 // Schema files in a project whose broker has a registry.
 import { expect, test } from 'vitest'
 import { FREE_PORTS, repository } from './harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const ORDER = '{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}'
 const input = '{"id":7}\n'
@@ -16,7 +17,7 @@ async function started() {
   return { ...project, read }
 }
 
-test("produce registers a schema file in the project's registry", async () => {
+fullTest("produce registers a schema file in the project's registry", async () => {
   const { run, ok, read } = await started()
   expect((await run('produce made --generate 1')).error).toContain('Use --value-schema FILE')
   await ok('produce made --generate 1 --value-schema order.avsc')
@@ -29,7 +30,7 @@ test("produce registers a schema file in the project's registry", async () => {
   expect(await read('orders --value-schema order.avsc')).toBe(input.repeat(3))
 })
 
-test('a schema file for the keys needs no subject for the values', async () => {
+fullTest('a schema file for the keys needs no subject for the values', async () => {
   const { ok, read } = await started()
   await ok('produce keyed --key-schema order.avsc -k |', { input: '{"id":7}|text\n' })
   expect(await read('keyed -k | --raw')).toBe('\0\0\0\0\x01\x0e|text\n')

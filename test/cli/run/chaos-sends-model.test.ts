@@ -152,7 +152,7 @@ function isProvable(model: Model): boolean {
   return !hasRival && !mayHaveMerged
 }
 
-test.each(seedsOf(1, 160, REACTIONS.length))('judges generated application %i', (seed) =>
+test.each(seedsOf(1, 160, 1))('judges generated application %i', (seed) =>
   check(generate(seed), seed),
 )
 

@@ -167,7 +167,7 @@ test('a record that the application writes again gives a warning, even if it pas
   expect(spared).toMatchObject({ exitCode: 0, runs: 2 })
 })
 
-test('a named cluster gets the hazards, even if it is stopped early', async () => {
+fullTest('a named cluster gets the hazards, even if it is stopped early', async () => {
   const { error } = await samsaRun('--chaos-only lost-ack', async (environment) => {
     const { bootstrapServers } = await post(environment, '/clusters', { name: 'b' })
     const exitCode = await sendOnce(bootstrapServers)
@@ -177,7 +177,7 @@ test('a named cluster gets the hazards, even if it is stopped early', async () =
   expect(error).toMatch(/lost-ack +FAILED/)
 })
 
-test("a parallel worker's broker gets the hazards", async () => {
+fullTest("a parallel worker's broker gets the hazards", async () => {
   let pid = 0
   const behind = async () => [{ pid, startTime: '1', parent: 1, command: '[pytest-xdist idle]' }]
   const programs = async () => ({ behind, isRunning: async () => true })
@@ -210,7 +210,7 @@ fullTest('a broker that the tests start with samsa/testing gets the hazards', as
   expect([runs, process.listenerCount('exit')]).toEqual([3, listeners])
 })
 
-test('--may-hold adds a round for each declared kind', async () => {
+fullTest('--may-hold adds a round for each declared kind', async () => {
   const flags = '--chaos-only tombstones,duplicates --may-hold orders:tombstones,duplicates'
   const seen: string[][] = []
   const { error } = await samsaRun(`${flags} --may-hold other:duplicates`, async (environment) => {

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { thisMachine } from '../../../src/cli/process/machine.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { begin } from '../../support/command-line.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 const HOUR = 3_600_000
 const BOTH = ['INVALID_TIMESTAMP', 'INVALID_SESSION_TIMEOUT']
@@ -34,7 +35,7 @@ async function run(flags, tests) {
 
 const QUIET = '--set=samsa.findings.ignore=began-at-end'
 
-test.each([
+sampledTest(3).each([
   [QUIET, BOTH],
   ['--like=4.0', BOTH],
   ['--like=3.9', [BOTH[1]]],

@@ -1,5 +1,6 @@
 // Runs the guide's command that checks a branch's seed against the seed of the main branch.
 import { expect, test } from 'vitest'
+import { fullTest } from '../../support/full-test.ts'
 import { readManual } from '../../support/manual.ts'
 import { samsaProgram } from '../../support/samsa-process.ts'
 import { FREE_PORTS, repository } from '../project/harness.ts'
@@ -16,7 +17,7 @@ function checkout(folder: string, ...fields: object[]): Record<string, string> {
   }
 }
 
-test.each([
+fullTest.each([
   ['no change', [ID], /^/, true],
   ['a field with a default', [ID, { name: 'n', type: 'int', default: 0 }], /orders-value/, true],
   ['a narrower type', [ID], /is not BACKWARD compatible/, false, 'long'],

@@ -11,6 +11,7 @@ import { avro, startTarget, text } from '../../addons/seed/harness.ts'
 import { fakeContext } from '../fake-context.ts'
 import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-user-scram-credentials.ts'
 import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 async function start(files: Record<string, string> = {}, { fs, addFile } = fakeContext()) {
   const target = await startTarget({
@@ -97,7 +98,7 @@ const onlyAllowed = (operations: string) =>
   `acls: [{principal: 'User:*', topic: u, operations: [${operations}]}, ` +
   "{principal: 'User:*', cluster: true, operations: [describe, describe_configs, alter]}]"
 
-test.each([
+sampledTest(3).each([
   ['delete', 'read, write, create', 'Cannot reload topic u without the permission DELETE'],
   ['write', 'read, delete, create', 'Cannot reload topic u without the permission WRITE'],
   ['create', 'read, write, delete', 'Cannot create topic u'],
@@ -109,7 +110,7 @@ test.each([
   expect(error).toContain(message)
 })
 
-test('deletes nothing if the cluster would reject a topic', async () => {
+fullTest('deletes nothing if the cluster would reject a topic', async () => {
   const { run, values, addFile } = await start({ 'seed.yaml': TWO_TOPICS })
   await run('seed /s')
   await run('topics create a_b')
@@ -121,7 +122,7 @@ test('deletes nothing if the cluster would reject a topic', async () => {
   expect(await values('t')).toEqual(['new'])
 })
 
-test('deletes nothing if the registry rejects a schema', async () => {
+fullTest('deletes nothing if the registry rejects a schema', async () => {
   const { run, addFile } = await start({
     'seed.yaml': `${manifest('{id: 1}')}\nschemas: {t-value: s.avsc}`,
     's.avsc': avro('A', [{ name: 'id', type: 'long' }]),
@@ -181,31 +182,34 @@ test('writes the records with a warning if it may not change the retention', asy
   expect(await values('u')).toEqual(['old'])
 })
 
-test('exports the newest records across many fetches, and leaves nothing if it is stopped', async () => {
-  const values = Array.from({ length: 3000 }, (_, n) => `${n}`.padEnd(400, '.'))
-  const source = await start({
-    'seed.yaml':
-      'topics: {t: {records: {file: data, format: lines}}}\ngroups: {g: {offsets: {t: {0: 2000}}}}',
-    data: values.join('\n'),
-  })
-  await source.run('seed /s')
-  expect((await source.run('export /out --max 2300')).out).toContain('t: 2300 records (raise')
-  expect(source.fs.readdir('/out').toSorted()).toEqual(['records', 'seed.yaml'])
-  const exported = (path: string) => readFile(source.fs, `/out/${path}`).toString().trim()
-  expect(exported('seed.yaml')).toContain('0: 1300')
-  expect(
-    exported('records/t.jsonl')
-      .split('\n')
-      .map((line) => JSON.parse(line).value),
-  ).toEqual(values.slice(700))
-  let stop: (signal: string) => void
-  const stopSignal = () => new Promise<string>((resolve) => (stop = resolve))
-  const { code } = await source.run('export /new/out', '', {
-    stopSignal,
-    log: () => stop('SIGINT'),
-  })
-  expect([code, source.fs.stat('/new')]).toEqual([130, undefined])
-})
+fullTest(
+  'exports the newest records across many fetches, and leaves nothing if it is stopped',
+  async () => {
+    const values = Array.from({ length: 3000 }, (_, n) => `${n}`.padEnd(400, '.'))
+    const source = await start({
+      'seed.yaml':
+        'topics: {t: {records: {file: data, format: lines}}}\ngroups: {g: {offsets: {t: {0: 2000}}}}',
+      data: values.join('\n'),
+    })
+    await source.run('seed /s')
+    expect((await source.run('export /out --max 2300')).out).toContain('t: 2300 records (raise')
+    expect(source.fs.readdir('/out').toSorted()).toEqual(['records', 'seed.yaml'])
+    const exported = (path: string) => readFile(source.fs, `/out/${path}`).toString().trim()
+    expect(exported('seed.yaml')).toContain('0: 1300')
+    expect(
+      exported('records/t.jsonl')
+        .split('\n')
+        .map((line) => JSON.parse(line).value),
+    ).toEqual(values.slice(700))
+    let stop: (signal: string) => void
+    const stopSignal = () => new Promise<string>((resolve) => (stop = resolve))
+    const { code } = await source.run('export /new/out', '', {
+      stopSignal,
+      log: () => stop('SIGINT'),
+    })
+    expect([code, source.fs.stat('/new')]).toEqual([130, undefined])
+  },
+)
 
 test('a failed export leaves nothing behind, so that it can be repeated', async () => {
   const { run, fs } = await start()

@@ -23,9 +23,9 @@ import { clientOptions } from '../../../src/net/tls-network.ts'
 import { secureNetwork } from '../../../src/addons/streams/runtime/login.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { issue } from '../../support/test-ca.ts'
 import { fakeContext } from '../fake-context.ts'
-import { sampledTest } from '../../support/full-test.ts'
 
 const [OLD, NEW] = ['old authority', 'new authority'].map((name) => issue(name))
 const [old, next] = [OLD, NEW].map((by) => issue('node', { by }))
@@ -115,24 +115,27 @@ function issuerAt({ port }, options = {}) {
   })
 }
 
-test('the listener, MQTT port and samsa ready use altered stores, also after a restart', async () => {
-  const file = folder()
-  file('own.pem', old.store)
-  file('trust.pem', OLD.certificate)
-  const first = await start(file, { memory: false })
-  expect(await issuerAt(first.mqtt)).toBe(OLD.name)
-  await first.alter({
-    'ssl.keystore.location': file('next.pem', next.store),
-    'ssl.truststore.location': file('next-trust.pem', NEW.certificate),
-  })
-  expect([await issuerAt(first.out), await issuerAt(first.mqtt)]).toEqual([NEW.name, NEW.name])
-  const ready = await readyNetwork(context, first.config, first.config.listeners[1])
-  expect(await visit(ready, first.out)).toBe('served')
-  await first.stop()
-  rmSync(file('own.pem'))
-  const second = await start(file, { memory: false })
-  expect([await issuerAt(second.out), await issuerAt(second.mqtt)]).toEqual([NEW.name, NEW.name])
-})
+fullTest(
+  'the listener, MQTT port and samsa ready use altered stores, also after a restart',
+  async () => {
+    const file = folder()
+    file('own.pem', old.store)
+    file('trust.pem', OLD.certificate)
+    const first = await start(file, { memory: false })
+    expect(await issuerAt(first.mqtt)).toBe(OLD.name)
+    await first.alter({
+      'ssl.keystore.location': file('next.pem', next.store),
+      'ssl.truststore.location': file('next-trust.pem', NEW.certificate),
+    })
+    expect([await issuerAt(first.out), await issuerAt(first.mqtt)]).toEqual([NEW.name, NEW.name])
+    const ready = await readyNetwork(context, first.config, first.config.listeners[1])
+    expect(await visit(ready, first.out)).toBe('served')
+    await first.stop()
+    rmSync(file('own.pem'))
+    const second = await start(file, { memory: false })
+    expect([await issuerAt(second.out), await issuerAt(second.mqtt)]).toEqual([NEW.name, NEW.name])
+  },
+)
 
 test('an altered ssl.client.auth applies to the next connection', async () => {
   const file = folder()
@@ -186,7 +189,7 @@ test.each(['TLSv1.2', 'TLSv1.3'])(
 const untilMs = Date.UTC(2021, 0)
 const EXPIRED = issue('expired root', { untilMs })
 
-test.each([
+sampledTest(5).each([
   ['CN=expired root is valid only', issue('node', { by: EXPIRED })],
   [
     'CN=middle is valid only',

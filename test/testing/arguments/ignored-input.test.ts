@@ -7,6 +7,7 @@ import { openControlPort } from '../../../src/testing/control-port/control-port.
 import { startKafka } from '../../../src/testing/index.ts'
 import { remoteKafka } from '../../../src/testing/remote.ts'
 import { temporaryFolder } from '../../cli/exercise/temporary-folder.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 async function start(options = {}) {
   const warnings = []
@@ -70,7 +71,7 @@ test.each(['local', 'remote'])('a %s fixture rejects input that it would ignore'
   expect(started.warnings).toEqual([])
 })
 
-test.for(['local', 'remote'])(
+sampledTest(2).for(['local', 'remote'])(
   'a %s fixture ignores the arguments of a runner and of map',
   async (kind, context) => {
     const started = await start({ topics: { t: 1 } })
@@ -91,21 +92,24 @@ test.each(['topics', 'config', 'users'])('rejects a Map as the option %s', async
   await expect(startKafka({ [name]: new Map([['a', '1']]) })).rejects.toThrow('got a Map')
 })
 
-test.each(['local', 'remote'])('a %s fixture takes lists, and waits for a count', async (kind) => {
-  const kafka = (await start({ topics: ['a'] }))[kind]
-  await kafka.declareTopics(['b'])
-  await kafka.reset()
-  expect([await kafka.records('a'), await kafka.records('b')]).toEqual([[], []])
-  const third = kafka.waitFor('a', { count: 3, timeoutMs: 60_000 })
-  await kafka.produce('a', ['1', { key: 'k', value: '2' }], '3', [{ key: 'k', value: '4' }])
-  expect((await third).value).toBe('3')
-  const hasKey = ({ key }) => key === 'k'
-  expect((await kafka.waitFor('a', hasKey, { count: 2 })).value).toBe('4')
-  await expect(kafka.waitFor('a', hasKey, { count: 3, timeoutMs: 1000 })).rejects.toThrow(
-    'Only 2 of 3 records in topic a matched within 1000 ms.',
-  )
-  await expect(kafka.waitFor('a', { count: 0 })).rejects.toThrow('Invalid count')
-})
+sampledTest(2).each(['local', 'remote'])(
+  'a %s fixture takes lists, and waits for a count',
+  async (kind) => {
+    const kafka = (await start({ topics: ['a'] }))[kind]
+    await kafka.declareTopics(['b'])
+    await kafka.reset()
+    expect([await kafka.records('a'), await kafka.records('b')]).toEqual([[], []])
+    const third = kafka.waitFor('a', { count: 3, timeoutMs: 60_000 })
+    await kafka.produce('a', ['1', { key: 'k', value: '2' }], '3', [{ key: 'k', value: '4' }])
+    expect((await third).value).toBe('3')
+    const hasKey = ({ key }) => key === 'k'
+    expect((await kafka.waitFor('a', hasKey, { count: 2 })).value).toBe('4')
+    await expect(kafka.waitFor('a', hasKey, { count: 3, timeoutMs: 1000 })).rejects.toThrow(
+      'Only 2 of 3 records in topic a matched within 1000 ms.',
+    )
+    await expect(kafka.waitFor('a', { count: 0 })).rejects.toThrow('Invalid count')
+  },
+)
 
 test('warns once about the ACLs and replicas that a seed cannot have', async () => {
   const seed = temporaryFolder()

@@ -132,11 +132,14 @@ fullTest('brokers restart one by one after a full outage', async () => {
   expect((await kafka.records('orders')).map(({ value }) => value)).toEqual(['before', 'after'])
 })
 
-test('a restart does not wait for the sessions of brokers that stopped without a quorum', async () => {
-  const config = { 'broker.session.timeout.ms': '3600000', 'controlled.shutdown.enable': 'false' }
-  await using kafka = await startKafka({ brokers: 3, topics: { orders: 1 }, config })
-  await Promise.all([1, 2, 3].map((id) => kafka.stopBroker(id)))
-  await kafka.reset()
-  await kafka.produce('orders', 'a')
-  expect(await kafka.records('orders')).toHaveLength(1)
-})
+fullTest(
+  'a restart does not wait for the sessions of brokers that stopped without a quorum',
+  async () => {
+    const config = { 'broker.session.timeout.ms': '3600000', 'controlled.shutdown.enable': 'false' }
+    await using kafka = await startKafka({ brokers: 3, topics: { orders: 1 }, config })
+    await Promise.all([1, 2, 3].map((id) => kafka.stopBroker(id)))
+    await kafka.reset()
+    await kafka.produce('orders', 'a')
+    expect(await kafka.records('orders')).toHaveLength(1)
+  },
+)

@@ -1,5 +1,6 @@
 // Tests the guesses about earlier tests, their advice, and their silence.
 import { expect, test } from 'vitest'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { stepUntil } from '../../support/until.ts'
 import { PATIENT } from '../reset/application.ts'
 import { guessesIn, suite } from '../reset/runner-hooks.ts'
@@ -72,7 +73,7 @@ test("names an earlier test's consumer in the group of this test's consumer", as
   expect(guesses).toEqual(only(/earlier test has left client kafkajs running in group billing/))
 })
 
-test.each([
+sampledTest(2).each([
   ['is still to come', false],
   ['was awaited', true],
 ])('guesses late output only if the last output %s', async (_, isAwaited) => {
@@ -96,23 +97,26 @@ test.each([
   expect(guesses).toEqual(isAwaited ? [] : only(/invoices-0@0 may belong to the previous test/))
 })
 
-test('names a consumer that has not recovered from the reset, but not one that has', async () => {
-  const { kafka, run, consume } = await suite(TOPICS)
-  const handled = await consume('billing')
-  const order = async (value: string) => {
-    await kafka.produce('orders', value)
-    await stepUntil(() => handled.includes(value))
-    await kafka.waitForNoLag('billing', PATIENT)
-  }
-  await run(() => order('first'))
-  expect(await run(() => order('second'))).toEqual([])
-  const guesses = await run(async () => {
-    // Without a response to this request, the consumer cannot find its new position.
-    const fault = kafka.faults.add({ api: 'OffsetCommit', then: 'hang' })
-    await stepUntil(() => fault.fired > 0)
-  })
-  expect(guesses).toEqual(only(/client kafkajs got OFFSET_OUT_OF_RANGE .* reset: false/))
-})
+fullTest(
+  'names a consumer that has not recovered from the reset, but not one that has',
+  async () => {
+    const { kafka, run, consume } = await suite(TOPICS)
+    const handled = await consume('billing')
+    const order = async (value: string) => {
+      await kafka.produce('orders', value)
+      await stepUntil(() => handled.includes(value))
+      await kafka.waitForNoLag('billing', PATIENT)
+    }
+    await run(() => order('first'))
+    expect(await run(() => order('second'))).toEqual([])
+    const guesses = await run(async () => {
+      // Without a response to this request, the consumer cannot find its new position.
+      const fault = kafka.faults.add({ api: 'OffsetCommit', then: 'hang' })
+      await stepUntil(() => fault.fired > 0)
+    })
+    expect(guesses).toEqual(only(/client kafkajs got OFFSET_OUT_OF_RANGE .* reset: false/))
+  },
+)
 
 test('records() of a missing topic names the topics option', async () => {
   const { kafka } = await suite()

@@ -8,6 +8,7 @@ import { ACKNOWLEDGE } from '../../../src/broker/share/share-partition.ts'
 import { connectClient } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { connectMqtt } from '../../support/mqtt-client.ts'
 import { ShareWorker } from '../../support/share-worker.ts'
 import { until } from '../../support/until.ts'
@@ -170,7 +171,7 @@ test('says that a reader without read_committed sees an aborted record', async (
   )
 })
 
-test.each(Object.entries(TOPOLOGIES))('explains %s', async (_, topology) => {
+sampledTest(4).each(Object.entries(TOPOLOGIES))('explains %s', async (_, topology) => {
   const message = await failureOfTopology(topology, BRIEF.timeoutMs)
   expect(judgeTopology(topology, message), message).toBe('named')
 })

@@ -141,7 +141,7 @@ describe('failed-send', () => {
     expect(outcome()).toBe('resent')
   })
 
-  sampledTest(2).each([
+  sampledTest(6).each([
     ['commit', 'lost'],
     ['', 'undecided'],
     ['bills commit', 'resent'],
@@ -171,7 +171,7 @@ describe('failed-send', () => {
     ])
   })
 
-  sampledTest(2).each([
+  sampledTest(4).each([
     ['k1', 'k2=unreadable', 'lost'],
     ['k1', 'k1=error', 'dead-lettered'],
     ['k1', 'k2=unreadable k1=error', 'dead-lettered'],
@@ -196,7 +196,7 @@ describe('failed-send', () => {
     expect(hazard.events).toMatchObject([{ outcome }])
   })
 
-  test.each([
+  sampledTest(3).each([
     ['another input', 'bbbbbbbb', 'b', 'lost'],
     ['the same key', 'aaaaaaaa', 'b', 'undecided'],
     ['the same value', 'bbbbbbbb', 'a', 'undecided'],
@@ -260,16 +260,17 @@ describe('failed-send', () => {
     expect(hazard.notTried).toContain('--spare-readers bills')
   })
 
-  test.each([{ spareGroups: ['bill*'] }, { spareReaders: ['orders'] }, { spare: ['sender'] }])(
-    'does not fire with %j',
-    async (options) => {
-      const hazard = kafka.hazards.add('failed-send', options)
-      const send = await startSender(kafka)
-      await holdOrder()
-      await send('bills', 'bill')
-      expect(hazard.fired).toBe(0)
-    },
-  )
+  sampledTest(3).each([
+    { spareGroups: ['bill*'] },
+    { spareReaders: ['orders'] },
+    { spare: ['sender'] },
+  ])('does not fire with %j', async (options) => {
+    const hazard = kafka.hazards.add('failed-send', options)
+    const send = await startSender(kafka)
+    await holdOrder()
+    await send('bills', 'bill')
+    expect(hazard.fired).toBe(0)
+  })
 
   test("does not reject a test's input for a second group", async () => {
     const hazard = kafka.hazards.add('failed-send')

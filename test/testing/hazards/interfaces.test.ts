@@ -11,7 +11,7 @@ import {
 import { startKafka } from '../../../src/testing/index.ts'
 import { remoteKafka } from '../../../src/testing/remote.ts'
 import { closeAll, eventually, onClose, startConsumer } from './clients.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 let local
 let port
@@ -71,7 +71,7 @@ test('the control port adds, lists and removes hazards', async () => {
   expect(await remote.hazards.list()).toEqual([])
 })
 
-test.each([
+sampledTest(3).each([
   [{ topic: 'run-*' }, ['run-1', 'run-22']],
   [{ topic: 'run-?' }, ['run-1']],
   [{ topic: 'run.1' }, ['run.1']],

@@ -13,6 +13,7 @@ import { coordinatorOf, produce, Producer } from '../../../src/client/index.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { subtopology, topologyOf } from '../../broker/coordinator/group/streams/topologies.ts'
 import { codecs } from '../../support/batches.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { ShareWorker } from '../../support/share-worker.ts'
 import {
   closeAll,
@@ -24,7 +25,6 @@ import {
   startConsumer,
   valuesIn,
 } from './clients.ts'
-import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 afterEach(closeAll)
 
@@ -247,7 +247,7 @@ describe('with three brokers', () => {
 
   const onePerPartition = ['a', 'b', 'c'].map((value, partition) => ({ value, partition }))
 
-  test('redeliver holds back the records of every broker', async () => {
+  fullTest('redeliver holds back the records of every broker', async () => {
     const hazard = kafka.hazards.add('redeliver')
     await kafka.produce('orders', ...onePerPartition)
     const { values } = await startConsumer(kafka)

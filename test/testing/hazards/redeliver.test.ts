@@ -470,7 +470,7 @@ test('skips aborted records and markers when it chooses the record', async () =>
   expect(hazard.events).toMatchObject([{ offset: 2 }])
 })
 
-test.each([
+sampledTest(2).each([
   [{ spare: ['a?p', 'test-*'] }, 'No consumer received a record, apart from spared clients.'],
   [{ group: 'other' }, 'No consumer of group other received a record.'],
   [{ clientId: 'other' }, 'No consumer with client ID other received a record.'],
@@ -625,7 +625,7 @@ describe('while records are held back', () => {
   })
 })
 
-test('a reset waits for the removed member, which does not get the record again', async () => {
+fullTest('a reset waits for the removed member, which does not get the record again', async () => {
   const hazard = kafka.hazards.add('redeliver')
   await kafka.produce('orders', 'a')
   let resetting

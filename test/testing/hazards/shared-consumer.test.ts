@@ -16,6 +16,7 @@ import {
   startSender,
   valuesIn,
 } from './clients.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 afterEach(closeAll)
 
@@ -85,7 +86,7 @@ test("tries a test whose input arrives before the previous test's record is back
   expect(hazard.events.some(({ stoppedCommitting }) => stoppedCommitting)).toBe(false)
 })
 
-test.each(['redeliver', 'duplicates', 'lost-ack'] as const)(
+sampledTest(3).each(['redeliver', 'duplicates', 'lost-ack'] as const)(
   'hides the copy that %s causes from spared readers only',
   async (kind) => {
     const { kafka, standing } = await startRound(kind, kind === 'lost-ack' ? 'bills' : 'orders')
@@ -105,7 +106,7 @@ test.each(['redeliver', 'duplicates', 'lost-ack'] as const)(
   },
 )
 
-test.each<[string, (order: string, count: number) => string[], string[]]>([
+sampledTest(3).each<[string, (order: string, count: number) => string[], string[]]>([
   ['a copy that differs', (_, count) => [`${count}`], ['1', '2', '3']],
   ['a second copy', (_, count) => (count === 2 ? ['x', 'x'] : ['x']), ['x', 'x', 'x']],
   ['an equal record for later input', (_, count) => (count === 2 ? [] : ['x']), ['x', 'x']],
@@ -169,7 +170,7 @@ test('skew does not take successive consumers with one client ID for one consume
   expect(hazard.fired).toBe(0)
 })
 
-test.each(['app', 'next'])(
+sampledTest(2).each(['app', 'next'])(
   "notes when the next test's client %s gets the record",
   async (clientId) => {
     const { kafka, startTest, hazard } = await startRound()

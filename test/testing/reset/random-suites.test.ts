@@ -2,8 +2,9 @@
 // in Jest, Mocha and older versions too.
 import { spawnSync } from 'node:child_process'
 import { createRequire } from 'node:module'
-import { afterAll, beforeAll, beforeEach, describe, expect, it, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { useKafka } from '../../../src/testing/vitest.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { packageEntry } from '../../support/samsa-process.ts'
 import { seedsOf } from '../../support/seeds.ts'
 
@@ -13,7 +14,7 @@ const VARIANTS = ['in order', 'reversed', 'alone']
 const vitest = { describe, it, before: beforeAll, after: afterAll, beforeEach, useKafka }
 for (const seed of seedsOf(1, 8, 2)) for (const one of VARIANTS) randomSuite(vitest, seed, one)
 
-test('each test of node:test sees exactly its enclosing set-ups', () => {
+fullTest('each test of node:test sees exactly its enclosing set-ups', () => {
   const { entry, options } = packageEntry('samsa/testing/node', './src/testing/node.ts')
   const program = `import * as runner from 'node:test'
     import randomSuite from './test/testing/reset/random-suite.cjs'

@@ -1,5 +1,6 @@
 // Tests that a test sees what the application has really committed and sent in the set-up.
 import { expect, test } from 'vitest'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { stepUntil } from '../../support/until.ts'
 import { PATIENT } from './application.ts'
 import { suite } from './runner-hooks.ts'
@@ -24,7 +25,7 @@ async function manualSuite({ fromBeginning = true, before = [] as string[] } = {
   return { ...parts, handled, commit, handle, lag: () => kafka.lag('billing') }
 }
 
-test.each([
+sampledTest(4).each([
   [0, true],
   [0, false],
   [1, true],
@@ -55,7 +56,7 @@ test('the records that a consumer at `latest` has skipped are no lag', async () 
   }
 })
 
-test.each(['at once', "with the test's record", 'after the next reset'])(
+sampledTest(3).each(['at once', "with the test's record", 'after the next reset'])(
   'a commit that follows the set-up %s joins its state',
   async (when) => {
     const { run, handled, commit, handle, lag } = await manualSuite()
@@ -90,7 +91,7 @@ test('a late commit does not undo a commit of the present test', async () => {
   })
 })
 
-test("a late commit reaches the outer block, but not a sibling's record", async () => {
+fullTest("a late commit reaches the outer block, but not a sibling's record", async () => {
   const { fixture, commit, handle, lag } = await manualSuite()
   const step = (scopes: string[], setUp?: string) =>
     fixture.reset({ runner: 'jest', scopes, setUp })

@@ -18,7 +18,7 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { runningInternals } from '../../../src/testing/brokers/started.ts'
 import { kafkaInHooks } from '../../../src/testing/index.ts'
 import { useKafka } from '../../../src/testing/vitest.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { ShareWorker } from '../../support/share-worker.ts'
 import { stepUntil } from '../../support/until.ts'
 import { PATIENT } from './application.ts'
@@ -102,7 +102,7 @@ test("a running consumer handles the set-up's record once, and a new one in each
   expect(handled).toEqual(['set-up', 'a', 'b'])
 })
 
-test('the followers have the saved records too, and none of their producers', async () => {
+fullTest('the followers have the saved records too, and none of their producers', async () => {
   const { kafka, run, connected, contents } = await suite({ ...TOPICS, brokers: 3 })
   const producer = await connected('producer', { idempotent: true })
   const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value }] })
@@ -135,7 +135,7 @@ test('restores the metadata of a commit', async () => {
   })
 })
 
-test.each(['keeps running', 'joins in each test'])(
+sampledTest(2).each(['keeps running', 'joins in each test'])(
   'a share group that %s continues after the set-up',
   async (how) => {
     const config = { 'group.share.assignment.interval.ms': '0' }
@@ -259,7 +259,7 @@ test("an inner set-up does not end the redelivery of an outer one's kept records
   }
 })
 
-test('an open transaction fails the tests of its block, and no others', async () => {
+fullTest('an open transaction fails the tests of its block, and no others', async () => {
   const { fixture, connected, contents } = await suite(TOPICS)
   const scopes = ['file', 'block']
   await fixture.reset({ runner: 'jest', scopes, setUp: 'block' })
@@ -314,7 +314,7 @@ test('saved records do not age from test to test', async () => {
   }
 })
 
-test.each(['a runner', 'its own resets'])(
+fullTest.each(['a runner', 'its own resets'])(
   'a samsa/streams job survives %s, and restarts',
   async (how) => {
     const { kafka, run } = await suite(TOPICS)

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { PATIENT } from './application.ts'
 import { suite } from './runner-hooks.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const TOPICS = { topics: { orders: 1, invoices: 1 } }
 
@@ -12,7 +13,7 @@ function signal() {
   return { send, received }
 }
 
-test('waits for a handler that outlasts the usual limit', async () => {
+fullTest('waits for a handler that outlasts the usual limit', async () => {
   const { kafka, run, consume, send, contents, warnings } = await suite(TOPICS)
   const started = signal()
   const work = async () => {
@@ -26,7 +27,7 @@ test('waits for a handler that outlasts the usual limit', async () => {
   expect(warnings).toEqual([])
 })
 
-test('a handler that is blocked on purpose fails only one reset', async () => {
+fullTest('a handler that is blocked on purpose fails only one reset', async () => {
   const { kafka, fixture, run, consume } = await suite(TOPICS)
   fixture.cluster.running().instruments.traffic.activity.handlerTimeoutMs = 2000
   const [started, released] = [signal(), signal()]

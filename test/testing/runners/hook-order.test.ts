@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { silentLogger } from '../../../base/logger.ts'
 import { kafkaInHooks, startKafka } from '../../../src/testing/index.ts'
 import { useKafka } from '../../../src/testing/vitest.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { freePorts } from '../../support/port.ts'
 import { packageEntry } from '../../support/samsa-process.ts'
 import { checkHookOrder, hookCase } from './hook-order.ts'
@@ -61,7 +61,7 @@ fullTest.each(['', 'await kafka.stop()'])(
   120_000,
 )
 
-test('a top-level before hook of node:test waits for the start, and is set-up', () => {
+fullTest('a top-level before hook of node:test waits for the start, and is set-up', () => {
   const { status, output } = runInNode(`const kafka = useKafka()
     before(() => kafka.produce('orders', kafka.bootstrapServers))
     before((_, done) => {
@@ -83,7 +83,7 @@ test('a top-level before hook of node:test waits for the start, and is set-up', 
   expect(status, output).toBe(0)
 })
 
-test('each top-level fixture of node:test keeps the set-up of a block', () => {
+fullTest('each top-level fixture of node:test keeps the set-up of a block', () => {
   const { status, output } = runInNode(`const both = [useKafka(), useKafka()]
     const produce = () => Promise.all(both.map((kafka) => kafka.produce('orders', 'a')))
     before(produce)
@@ -107,14 +107,14 @@ test('explains that node:test ends a file after an awaited test', () => {
   expect(output).toContain('Do not await test()')
 })
 
-test('does not blame a missing await if node:test ends a file during a reset', () => {
+fullTest('does not blame a missing await if node:test ends a file during a reset', () => {
   const { output } = runInNode(`const kafka = useKafka()
     await it('first', () => {})
     await it('second', () => kafka.produce('orders', 'a'))`)
   expect(output).not.toContain('Is an `await` missing?')
 })
 
-test.each([
+sampledTest(2).each([
   ['fails', '', true],
   ['ignores the error', '.catch(() => {})', false],
 ])("explains a hook that deletes an earlier test's topic, if it %s", (_, handler, isExplained) => {
@@ -123,7 +123,8 @@ test.each([
     describe('inner', () => {
       let admin
       it('creates', async () => {
-        admin = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING }).admin()
+        admin = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING })
+          .admin({ retry: { initialRetryTime: 1 } })
         await admin.createTopics({ topics: [{ topic: 'orders' }] })
       })
       after(() => admin.deleteTopics({ topics: ['orders'] })${handler}.finally(admin.disconnect))

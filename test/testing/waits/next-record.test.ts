@@ -7,6 +7,7 @@ import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { remoteKafka } from '../../../src/testing/remote.ts'
 import { suite } from '../reset/runner-hooks.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 describe.each(['in-process', 'remote'])('%s', (kind) => {
   let local
@@ -130,18 +131,21 @@ describe('after a set-up', () => {
     )
   })
 
-  test.each(['reset', 'declareTopics'])('%s() drops them with their records', async (call) => {
-    const { kafka, run } = await suite({ topics: { invoices: 1 } })
-    await kafka.produce('invoices', 'a', 'b', 'c')
-    await kafka.waitFor('invoices')
-    await kafka.waitFor('invoices', ({ value }) => value === 'c')
-    await (call === 'reset' ? kafka.reset() : kafka.declareTopics({ invoices: 1 }))
-    for (const own of ['x', 'y']) {
-      await run(async () => {
-        await kafka.produce('invoices', own, own + own, own + own + own)
-        for (const count of [1, 2, 3])
-          expect(await valueOf(kafka.waitFor('invoices'))).toBe(own.repeat(count))
-      })
-    }
-  })
+  sampledTest(2).each(['reset', 'declareTopics'])(
+    '%s() drops them with their records',
+    async (call) => {
+      const { kafka, run } = await suite({ topics: { invoices: 1 } })
+      await kafka.produce('invoices', 'a', 'b', 'c')
+      await kafka.waitFor('invoices')
+      await kafka.waitFor('invoices', ({ value }) => value === 'c')
+      await (call === 'reset' ? kafka.reset() : kafka.declareTopics({ invoices: 1 }))
+      for (const own of ['x', 'y']) {
+        await run(async () => {
+          await kafka.produce('invoices', own, own + own, own + own + own)
+          for (const count of [1, 2, 3])
+            expect(await valueOf(kafka.waitFor('invoices'))).toBe(own.repeat(count))
+        })
+      }
+    },
+  )
 })

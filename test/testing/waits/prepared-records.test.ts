@@ -10,6 +10,7 @@ import { openControlPort } from '../../../src/testing/control-port/control-port.
 import { remoteKafka } from '../../../src/testing/remote.ts'
 import { PATIENT } from '../reset/application.ts'
 import { suite } from '../reset/runner-hooks.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 const seed = mkdtempSync(path.join(tmpdir(), 'samsa-seed-'))
 afterAll(() => rmSync(seed, { recursive: true }))
@@ -44,7 +45,7 @@ const after = (save) => async (parts) => {
 }
 
 describe.each(['in-process', 'remote'])('%s', (kind) => {
-  test.each([
+  sampledTest(5).each([
     ['a reset', {}, reset],
     ['a reset of three brokers', { brokers: 3 }, reset],
     ['saveState()', {}, after((kafka) => kafka.saveState())],
