@@ -174,7 +174,7 @@ describe.each([
   ['a container', container, [OF_IMAGE], ['shop', 'secured']],
   ['@EmbeddedKafka', embeddedKafka, [], ['shop', 'secured']],
 ])('%s', (_, open, parts, names) => {
-  sampledTest(7).each(names)('follows the rule in the project %s', async (name) => {
+  sampledTest(3).each(names)('follows the rule in the project %s', async (name) => {
     const expected = Object.assign({}, NOTHING, ...parts.map((part) => part[name]))
     expect(await observe(await open(path.join(EXAMPLES, name)))).toEqual(expected)
   })

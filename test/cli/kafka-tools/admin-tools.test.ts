@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { javaDouble } from '../../../src/config/value.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run } from './run-tool.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 let bench: BrokerHarness
 
@@ -182,22 +182,25 @@ test('producer-perf is throttled by the quota of its client.id', async () => {
   expect(await msOf('slow')).toBeGreaterThan(900)
 })
 
-test('producer-perf sends at the requested rate, and consumer-perf reads the records', async () => {
-  const took = { takesTime: true }
-  const start = bench.clock.now()
-  const load = '--topic pay --num-records 600 --record-size 100 --throughput 1000'
-  const properties = '--command-property acks=1 linger.ms=0'
-  expect(await run(bench, `producer-perf ${load} ${properties}`, took)).toMatch(
-    /^600 records sent, [\d.]+ records\/sec \(0\.\d\d MB\/sec\), .* 99th, \d+ ms 99\.9th\.\n$/,
-  )
-  expect(bench.clock.now() - start).toBeGreaterThanOrEqual(590)
-  const read = 'consumer-perf --topic pay --hide-header --num-records'
-  expect((await run(bench, `${read} 603`, took)).split(', ')[4]).toBe('603')
-  expect(await run(bench, `${read} 9999 --timeout 200`, took)).toMatch(/^WARNING: Exiting before/)
-  expect(await run(bench, 'producer-perf --topic pay --num-records 1 --throughput 1')).toMatch(
-    /exactly one of --record-size/,
-  )
-})
+fullTest(
+  'producer-perf sends at the requested rate, and consumer-perf reads the records',
+  async () => {
+    const took = { takesTime: true }
+    const start = bench.clock.now()
+    const load = '--topic pay --num-records 600 --record-size 100 --throughput 1000'
+    const properties = '--command-property acks=1 linger.ms=0'
+    expect(await run(bench, `producer-perf ${load} ${properties}`, took)).toMatch(
+      /^600 records sent, [\d.]+ records\/sec \(0\.\d\d MB\/sec\), .* 99th, \d+ ms 99\.9th\.\n$/,
+    )
+    expect(bench.clock.now() - start).toBeGreaterThanOrEqual(590)
+    const read = 'consumer-perf --topic pay --hide-header --num-records'
+    expect((await run(bench, `${read} 603`, took)).split(', ')[4]).toBe('603')
+    expect(await run(bench, `${read} 9999 --timeout 200`, took)).toMatch(/^WARNING: Exiting before/)
+    expect(await run(bench, 'producer-perf --topic pay --num-records 1 --throughput 1')).toMatch(
+      /exactly one of --record-size/,
+    )
+  },
+)
 
 test('"log_dirs" moves a replica to another log directory, and --cancel reverts the move', async () => {
   await bench.stop()

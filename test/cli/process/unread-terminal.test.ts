@@ -74,7 +74,7 @@ async function runOn(access: string, action: string): Promise<[number, boolean, 
   return JSON.parse((await promisify(execFile)('python3', words, { maxBuffer: 1e7 })).stdout)
 }
 
-test('an unread pipe does not block after another process has inherited it', async () => {
+fullTest('an unread pipe does not block after another process has inherited it', async () => {
   expect(await runOn('pipe', 'log')).toEqual([7, true, ''])
 })
 

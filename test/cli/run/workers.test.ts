@@ -9,6 +9,7 @@ import { runCommand } from '../../../src/cli/commands.ts'
 import '../../../src/cli/run/command.ts'
 import { workerAmong } from '../../../src/cli/run/workers.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { connectMqtt } from '../../support/mqtt-client.ts'
 import { fakeContext } from '../fake-context.ts'
 
@@ -77,7 +78,7 @@ const topicsOf = async (client) => {
 }
 const portOf = async (client) => (await client.metadata([])).brokers[0].port
 
-test('each worker gets its own broker at the same address', async () => {
+fullTest('each worker gets its own broker at the same address', async () => {
   const { code, error } = await inRun(async ({ sendRequest, connect, as }) => {
     // Topics that the runner creates are visible to all workers.
     const runner = await as([PYTEST], connect)
@@ -218,7 +219,7 @@ test('each worker has its own registry at SCHEMA_REGISTRY_URL, which its reset c
   expect([code, error]).toEqual([0, ''])
 })
 
-test('each worker has its own MQTT port at MQTT_URL, which its reset clears', async () => {
+fullTest('each worker has its own MQTT port at MQTT_URL, which its reset clears', async () => {
   const { code, error } = await inRun(
     async ({ sendRequest, as, environment }) => {
       expect(environment.DEVICES).toBe(new URL(environment.MQTT_URL).port)

@@ -45,7 +45,7 @@ test('records survive the loss of any broker, and clients find the new leader', 
   await kafka.stop()
 })
 
-test('produce() looks its topic up again if that request loses its connection', async () => {
+fullTest('produce() looks its topic up again if that request loses its connection', async () => {
   const kafka = await startKafka({ brokers: 3, topics: { orders: 3 } })
   const lost = new PeerError('CONNECTION_LOST', 'the peer closed the connection')
   const lookUp = vi.spyOn(fixtureOf(kafka).cluster.client(), 'topic').mockRejectedValueOnce(lost)

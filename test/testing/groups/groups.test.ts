@@ -181,7 +181,7 @@ fullTest('a timeout names the commit settings of librdkafka', async () => {
   await expect.poll(report, { timeout: 30_000 }).toContain('auto.commit.interval.ms=100')
 })
 
-test('waits for a number of members, as they join and leave', async () => {
+fullTest('waits for a number of members, as they join and leave', async () => {
   const options = { maxWaitTimeInMs: 50 }
   const wait = (members, timeoutMs = 60_000) => kafka.waitForGroup('scaled', { members, timeoutMs })
   const first = await consume('scaled', 'payments', { ...options, clientId: 'first' })
