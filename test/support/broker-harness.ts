@@ -1,6 +1,5 @@
 // Runs a complete broker in memory. The test controls the clock, the file system can fail or lose
 // power, and connections never leave the process.
-import { expect } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import * as listenerSecurity from '../../src/broker/listeners/listener-security.ts'
@@ -181,7 +180,7 @@ export class BrokerHarness {
     }
     promise.then(finish, finish)
     for (let turns = 0; !state.done; turns++) {
-      expect(turns).toBeLessThan(100_000)
+      if (turns >= 100_000) throw new Error('The promise did not settle within 100,000 ticks')
       this.clock.runTick()
       await Promise.resolve()
     }
