@@ -17,7 +17,9 @@ import { simpleFaults } from '../simulation/lasting/scenes.ts'
 import { batchOf } from '../support/batches.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
 import { ClusterHarness } from '../support/cluster-harness.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { append, newTopic, produceDraft } from '../support/requests.ts'
+import { sampleAt } from '../support/sample-at.ts'
 import { Application } from './application.ts'
 import { ROWS } from './client-errors.ts'
 import { adviceFor } from '../../src/telemetry/advice.ts'
@@ -78,7 +80,7 @@ describe.each([true, false])('a remedy (requests are watched: %s)', (isWatched) 
   // After this remedy the client creates no topic, so nothing shows that it was corrected.
   const visible = cases.filter(([title]) => !title.endsWith('use that topic'))
 
-  test.for(visible)('%s ends the warning within a minute', async ([, row, remedy]) => {
+  sampledTest(9).for(visible)('%s ends the warning within a minute', async ([, row, remedy]) => {
     const app = await applicationOf(row, isWatched)
     const printed = (await app.run(row.run)).map((one) => `${one.message} ${adviceFor(one)}`)
     if (typeof remedy === 'function') await remedy(app, printed.join(' '))
@@ -182,7 +184,7 @@ describe.each([
 })
 
 describe("a client's mistake", () => {
-  test.for(ROWS.map((row) => [`${String(row.advice)} ${row.when ?? ''}`, row] as const))(
+  sampledTest(5).for(ROWS.map((row) => [`${String(row.advice)} ${row.when ?? ''}`, row] as const))(
     '%s is named if it lasts',
     async ([, row]) => {
       const app = await applicationOf(row, true)
@@ -272,11 +274,13 @@ describe('a single broker', () => {
     },
   )
 
-  test.each([
-    ['ENOSPC', /the disk of \/data is full/],
-    ['EMFILE', /too many open files/],
-    ['EIO', /cannot read or write orders-0 .*EIO/],
-  ] as const)('names %s, and blames no client for it', async (code, cause) => {
+  test.each(
+    sampleAt([1], [
+      ['ENOSPC', /the disk of \/data is full/],
+      ['EMFILE', /too many open files/],
+      ['EIO', /cannot read or write orders-0 .*EIO/],
+    ] as const),
+  )('names %s, and blames no client for it', async (code, cause) => {
     const { harness, run } = await running()
     harness.files.decide(({ kind }) => (kind === 'write' ? { kind: 'fail', code } : undefined))
     for (const seconds of [30, 150]) {
@@ -320,7 +324,7 @@ describe('a cluster', () => {
 
   const outages = simpleFaults.filter(({ name }) => /isolated|paused|killed|stopped/.test(name))
 
-  test.each(outages)('names what a node that is $name takes down', async (scene) => {
+  test.each(sampleAt([1], outages))('names what a node that is $name takes down', async (scene) => {
     const cluster = await start()
     await cluster.createTopic('safe', [3, 1, 2])
     await cluster.createTopic('single', [3])
@@ -332,15 +336,18 @@ describe('a cluster', () => {
     ).toEqual(['rejects writes with acks=all to pair-0.', 'reports no leader for single-0.'])
   })
 
-  test.each([1, 2, 3])('has no fault during the failover from node %d', async (id) => {
-    const cluster = await start()
-    await cluster.createTopic('safe', [1, 2, 3], [2, 3, 1], [3, 1, 2])
-    await cluster.kill(id)
-    const others = [1, 2, 3].filter((one) => one !== id)
-    for (let second = 0; second < 15; second++) {
-      expect(await faultsAfter(cluster, 1000, others)).toEqual([])
-    }
-  })
+  test.each(sampleAt([1], [1, 2, 3]))(
+    'has no fault during the failover from node %d',
+    async (id) => {
+      const cluster = await start()
+      await cluster.createTopic('safe', [1, 2, 3], [2, 3, 1], [3, 1, 2])
+      await cluster.kill(id)
+      const others = [1, 2, 3].filter((one) => one !== id)
+      for (let second = 0; second < 15; second++) {
+        expect(await faultsAfter(cluster, 1000, others)).toEqual([])
+      }
+    },
+  )
 
   test('leaves out its faults if samsa.findings.ignore names them', async () => {
     const cluster = await start('samsa.findings.ignore=broker-fault')

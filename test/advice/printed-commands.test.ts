@@ -5,6 +5,7 @@ import { runCommand } from '../../src/cli/commands.ts'
 import { createDirectory } from '../../storage/fs/durable-directory.ts'
 import { writeFile } from '../../storage/fs/whole-file.ts'
 import { fakeContext } from '../cli/fake-context.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { stepUntil } from '../support/until.ts'
 import { Machine } from './machine.ts'
 
@@ -88,7 +89,7 @@ const ROWS: Record<string, (project: Project) => Promise<{ text: string }>> = {
   },
 }
 
-test.each(Object.keys(ROWS))('the commands for %s act on that broker', async (name) => {
+sampledTest(4).each(Object.keys(ROWS))('the commands for %s act on that broker', async (name) => {
   const project = await Project.open()
   const { text } = await ROWS[name]!(project)
   const printed = [...text.matchAll(new RegExp(COMMAND, 'g'))]

@@ -19,7 +19,6 @@ import { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
 import { createTopic, produced, produceDraft } from '../support/requests.ts'
 import { TxnProducer } from '../support/txn-producer.ts'
-import { sampleAt } from '../support/sample-at.ts'
 import { fullTest } from '../support/full-test.ts'
 
 const MIB = 2 ** 20
@@ -57,22 +56,19 @@ async function fill(servers: string) {
   return count
 }
 
-test.each(sampleAt([0], [1, 3]))(
-  'warns, rejects records and recovers with %d brokers',
-  async (brokers) => {
-    const { kafka, warnings } = await start(brokers)
-    const count = await fill(kafka.bootstrapServers)
-    expect(count * brokers).toBeGreaterThan(16)
-    expect(count * brokers).toBeLessThanOrEqual(24)
-    expect(warnings.filter((line) => line.includes('samsa.memory.max.bytes'))).toEqual([
-      expect.stringContaining('uses 6.0 MB of'),
-      expect.stringContaining('has reached its limit of 12.0 MB'),
-    ])
-    expect(await kafka.records('loop')).toHaveLength(count)
-    await kafka.reset()
-    expect(await fill(kafka.bootstrapServers)).toBeGreaterThanOrEqual(count - 1)
-  },
-)
+fullTest.each([1, 3])('warns, rejects records and recovers with %d brokers', async (brokers) => {
+  const { kafka, warnings } = await start(brokers)
+  const count = await fill(kafka.bootstrapServers)
+  expect(count * brokers).toBeGreaterThan(16)
+  expect(count * brokers).toBeLessThanOrEqual(24)
+  expect(warnings.filter((line) => line.includes('samsa.memory.max.bytes'))).toEqual([
+    expect.stringContaining('uses 6.0 MB of'),
+    expect.stringContaining('has reached its limit of 12.0 MB'),
+  ])
+  expect(await kafka.records('loop')).toHaveLength(count)
+  await kafka.reset()
+  expect(await fill(kafka.bootstrapServers)).toBeGreaterThanOrEqual(count - 1)
+})
 
 fullTest('accepts commits when full, and records again after retention or a deletion', async () => {
   const { kafka } = await start()

@@ -16,6 +16,7 @@ import { type Client, commitOffsets, Link, type TopicMetadata } from '../../src/
 import { TEMPORARY_ERRORS } from '../../src/client/temporary-errors.ts'
 import { PeerError } from '../../src/net/peer.ts'
 import { fullTest } from '../support/full-test.ts'
+import { sampleOf } from '../support/sample.ts'
 import { BUILDING_BLOCKS, populate, READS, type Scenario, WRITES } from './admin-scenarios.ts'
 import { startHarness } from './cluster-harness.ts'
 import { reportGroup } from '../../src/cli/groups/report.ts'
@@ -124,29 +125,32 @@ async function checkSingleFaults(name: string, scenario: Scenario, failures: rea
   }
 }
 
-describe.each([...Object.entries(READS), ...Object.entries(WRITES)])('%s', (name, scenario) => {
-  test('has the same result after each kind of fault, or reports an unknown outcome', () =>
-    checkSingleFaults(name, scenario, SAMPLE))
+describe.each(sampleOf([...Object.entries(READS), ...Object.entries(WRITES)], 3))(
+  '%s',
+  (name, scenario) => {
+    test('has the same result after each kind of fault, or reports an unknown outcome', () =>
+      checkSingleFaults(name, scenario, SAMPLE))
 
-  fullTest('does so after every temporary error', () => checkSingleFaults(name, scenario, ALL))
+    fullTest('does so after every temporary error', () => checkSingleFaults(name, scenario, ALL))
 
-  test('never takes an error that persists for a result', async () => {
-    const healthy = await play(scenario)
-    for (const failing of new Set(healthy.sent)) {
-      const applies = (api: string): boolean => api === failing
-      const { result } = await play(scenario, {
-        failure: 'REQUEST_TIMED_OUT',
-        isAfter: false,
-        applies,
-      })
-      const isHonest =
-        mentions(result, 'rejected:') ||
-        mentions(result, `errorCode: ${errors.REQUEST_TIMED_OUT}`) ||
-        isDeepStrictEqual(result, scenario.unknown ?? healthy.result)
-      expect(isHonest, `${failing}: ${inspect(result)}`).toBe(true)
-    }
-  })
-})
+    test('never takes an error that persists for a result', async () => {
+      const healthy = await play(scenario)
+      for (const failing of new Set(healthy.sent)) {
+        const applies = (api: string): boolean => api === failing
+        const { result } = await play(scenario, {
+          failure: 'REQUEST_TIMED_OUT',
+          isAfter: false,
+          applies,
+        })
+        const isHonest =
+          mentions(result, 'rejected:') ||
+          mentions(result, `errorCode: ${errors.REQUEST_TIMED_OUT}`) ||
+          isDeepStrictEqual(result, scenario.unknown ?? healthy.result)
+        expect(isHonest, `${failing}: ${inspect(result)}`).toBe(true)
+      }
+    })
+  },
+)
 
 test('every exported operation has a scenario', async () => {
   const folder = new URL('../../src/client/admin/', import.meta.url)

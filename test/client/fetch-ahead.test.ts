@@ -4,6 +4,7 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { Consumer, Link, TopicFollower } from '../../src/client/index.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { startHarness } from './cluster-harness.ts'
 
 const codecs = new Codecs()
@@ -72,15 +73,18 @@ test('buffered records are not returned once the leader has reported their trunc
   expect(await read()).toBe('')
 })
 
-test.each(['a seek', 'a new assignment'])('%s discards the error of a prefetch', async (how) => {
-  const { cluster, consumer, read } = await startWithBacklog('abcd', 'none')
-  respondAt(1, { errorCode: errors.OFFSET_OUT_OF_RANGE })
-  expect(await read()).toBe('a')
-  await cluster.pass(1000)
-  if (how === 'a new assignment') for (const all of [[], [T0]]) consumer.assign(all)
-  consumer.seek(T0, 3)
-  expect(await read()).toBe('d')
-})
+sampledTest(2).each(['a seek', 'a new assignment'])(
+  '%s discards the error of a prefetch',
+  async (how) => {
+    const { cluster, consumer, read } = await startWithBacklog('abcd', 'none')
+    respondAt(1, { errorCode: errors.OFFSET_OUT_OF_RANGE })
+    expect(await read()).toBe('a')
+    await cluster.pass(1000)
+    if (how === 'a new assignment') for (const all of [[], [T0]]) consumer.assign(all)
+    consumer.seek(T0, 3)
+    expect(await read()).toBe('d')
+  },
+)
 
 test('a consumer recovers if a lagging broker names a deleted topic that it never saw', async () => {
   const { admin, cluster, create, newClient, pass, remove, write } = await startHarness()

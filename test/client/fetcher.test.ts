@@ -4,6 +4,7 @@ import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { type Client, consume, Consumer, Link, TopicFollower } from '../../src/client/index.ts'
 import { startHarness } from './cluster-harness.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { sampleAt } from '../support/sample-at.ts'
 
 const codecs = new Codecs()
@@ -136,28 +137,31 @@ test('consume stops at the initial end offset although more records have arrived
   expect(seen).toBe('abcd')
 })
 
-test.each(NAMES)('%s rewinds to where the logs diverge after an unclean election', async (name) => {
-  const set = ['unclean.leader.election.enable=true']
-  const { cluster, write, newClient } = await startHarness({ nodes: 3, set })
-  await cluster.createTopic('t', [2, 3])
-  await write('t', 'ab')
-  await cluster.stop(3)
-  await write('t', 'cd')
-  let seen = ''
-  let release: (() => void) | undefined
-  void READERS[name](newClient(), async (letters) => {
-    seen += letters
-    if (release === undefined) await new Promise<void>((resolve) => (release = resolve))
-  })
-  await cluster.until(() => seen === 'abcd')
-  await cluster.stop(2)
-  cluster.boot(3)
-  await cluster.running(3)
-  await write('t', 'xyz')
-  release!()
-  await cluster.pass(5000)
-  expect(seen).toBe('abcdxyz')
-})
+sampledTest(3).each(NAMES)(
+  '%s rewinds to where the logs diverge after an unclean election',
+  async (name) => {
+    const set = ['unclean.leader.election.enable=true']
+    const { cluster, write, newClient } = await startHarness({ nodes: 3, set })
+    await cluster.createTopic('t', [2, 3])
+    await write('t', 'ab')
+    await cluster.stop(3)
+    await write('t', 'cd')
+    let seen = ''
+    let release: (() => void) | undefined
+    void READERS[name](newClient(), async (letters) => {
+      seen += letters
+      if (release === undefined) await new Promise<void>((resolve) => (release = resolve))
+    })
+    await cluster.until(() => seen === 'abcd')
+    await cluster.stop(2)
+    cluster.boot(3)
+    await cluster.running(3)
+    await write('t', 'xyz')
+    release!()
+    await cluster.pass(5000)
+    expect(seen).toBe('abcdxyz')
+  },
+)
 
 test('a failing partition does not delay the other partitions of its leader', async () => {
   const { cluster, create, write, newClient } = await startHarness()

@@ -7,6 +7,7 @@ import { createTopics } from '../../src/client/admin/topics.ts'
 import { committedOffsets, consume, Consumer, describeGroup } from '../../src/client/index.ts'
 import { LAST_STABLE, Link, listOffsets, Producer } from '../../src/client/index.ts'
 import { Peer } from '../../src/net/peer.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { send, startHarness } from './cluster-harness.ts'
 
 const codecs = new Codecs()
@@ -49,7 +50,7 @@ function respond(name: string, response: unknown): void {
   })
 }
 
-test.each(['2.8', '1.0'] as const)(
+sampledTest(2).each(['2.8', '1.0'] as const)(
   'a consumer group works with Apache Kafka %s',
   async (release) => {
     const { create, newClient, pass } = await startHarness()

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { Producer } from '../../src/client/index.ts'
 import { recordsOf } from '../support/broker-client.ts'
+import { fullTest } from '../support/full-test.ts'
 import { send, startHarness } from './cluster-harness.ts'
 
 const value = 'x'.repeat(10_000)
@@ -85,7 +86,7 @@ test('failed records no longer count towards the limit', async () => {
   expect((await pass(send(producer, 't', { value }))).error).toBeNull()
 })
 
-test('with acks=0, closing after the last callback loses no record', async () => {
+fullTest('with acks=0, closing after the last callback loses no record', async () => {
   const { cluster, create, newClient, pass } = await startHarness()
   await create('t', 1)
   const { network, stall, resume } = stallable(cluster.wires.shared)

@@ -5,6 +5,7 @@ import { randomBelow, randomOf } from '../../base/random.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { consume, Consumer, TransactionalProducer } from '../../src/client/index.ts'
 import { moveLeader } from '../../src/testing/brokers/move-leader.ts'
+import { fullTest } from '../support/full-test.ts'
 import { seedsOf } from '../support/seeds.ts'
 import { startHarness } from './cluster-harness.ts'
 
@@ -44,7 +45,7 @@ async function start(seed: number) {
   return { ...harness, random, committed, disturb }
 }
 
-test.each(SEEDS)('Consumer follows each seek and pause (seed %i)', async (seed) => {
+fullTest.each(SEEDS)('Consumer follows each seek and pause (seed %i)', async (seed) => {
   const { newClient, pass, random, committed, disturb } = await start(seed)
   const limits = { fetchMaxBytes: 700, partitionMaxBytes: 400 }
   const consumer = new Consumer({ client: newClient(), codecs, onlyCommitted: true, ...limits })

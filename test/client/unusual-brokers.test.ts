@@ -13,6 +13,7 @@ import { produce } from '../../src/client/index.ts'
 import { launch, run } from '../cli/run-client-command.ts'
 import { clientOf, passing, until } from '../support/broker-client.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
+import { fullTest } from '../support/full-test.ts'
 import { append, createTopic, readAll } from '../support/requests.ts'
 import { createTopics, increasePartitions } from '../../src/client/admin/topics.ts'
 
@@ -98,21 +99,24 @@ test('creates a topic when controller_mutation_rate allows it again', async () =
   expect(await pass(createTopics(client, [{ name: 'u' }]))).toMatchObject([{ errorCode: 0 }])
 })
 
-test('creates topics for longer than the request timeout while the quota admits some', async () => {
-  const { broker, client, pass } = await start()
-  const entity = [{ entityType: 'client-id', entityName: null }]
-  const ops = [{ key: 'controller_mutation_rate', value: 1, remove: false }]
-  await pass(client.send(AlterClientQuotas, { entries: [{ entity, ops }], validateOnly: false }))
-  const topics = Array.from({ length: 60 }, (_, i) => ({ name: 'u' + String(i) }))
-  const startedAt = broker.clock.monotonic()
-  let codes: number[] = []
-  const creating = createTopics(client, topics).then((results) => {
-    codes = results.map(({ errorCode }) => errorCode)
-  })
-  while (codes.length === 0) await pass(Promise.race([creating, client.sleep(5000)]))
-  expect(codes).toEqual(topics.map(() => errors.NONE))
-  expect(broker.clock.monotonic() - startedAt).toBeGreaterThan(client.requestTimeoutMs)
-})
+fullTest(
+  'creates topics for longer than the request timeout while the quota admits some',
+  async () => {
+    const { broker, client, pass } = await start()
+    const entity = [{ entityType: 'client-id', entityName: null }]
+    const ops = [{ key: 'controller_mutation_rate', value: 1, remove: false }]
+    await pass(client.send(AlterClientQuotas, { entries: [{ entity, ops }], validateOnly: false }))
+    const topics = Array.from({ length: 60 }, (_, i) => ({ name: 'u' + String(i) }))
+    const startedAt = broker.clock.monotonic()
+    let codes: number[] = []
+    const creating = createTopics(client, topics).then((results) => {
+      codes = results.map(({ errorCode }) => errorCode)
+    })
+    while (codes.length === 0) await pass(Promise.race([creating, client.sleep(5000)]))
+    expect(codes).toEqual(topics.map(() => errors.NONE))
+    expect(broker.clock.monotonic() - startedAt).toBeGreaterThan(client.requestTimeoutMs)
+  },
+)
 
 test('a reload waits while the topic is marked for deletion', async () => {
   const { client, during, pass } = await start()

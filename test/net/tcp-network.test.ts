@@ -18,6 +18,7 @@ import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { FakeRegion } from './fake-region.ts'
 import { request } from './kit.ts'
 import { counter } from '../support/counter.ts'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { sampleSize } from '../support/sample.ts'
 
 const LOOPBACK = { host: '127.0.0.1', port: 0 }
@@ -137,7 +138,7 @@ describe.each(['scratch', 'data'] as const)('a TCP listener in %s read mode', (r
   })
 })
 
-test.each([
+sampledTest(2).each([
   ['at once', false],
   ['in the background', true],
 ])(
@@ -209,7 +210,7 @@ test('sends the head of a response together with the first chunk of its file reg
   await listening.close()
 })
 
-test('reads file chunks synchronously while reads are fast, until one is slow', async () => {
+fullTest('reads file chunks synchronously while reads are fast, until one is slow', async () => {
   const PIECE = 256 * 1024
   const clock = new VirtualClock()
   const region = (pieces: number): FakeRegion =>

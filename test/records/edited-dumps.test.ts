@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { idPrefix } from '../../src/addons/registry/serde/wire.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { type Bench, startBench } from './bench.ts'
 import { WAYS_IN } from './ways-in.ts'
 import { WAYS_OUT } from './ways-out.ts'
@@ -38,7 +39,7 @@ async function dumpOf(topic: string, ...options: string[]): Promise<Record<strin
     .map((line) => JSON.parse(line))
 }
 
-test.each([
+sampledTest(3).each([
   ['value', 'id.avsc', { id: 7 }],
   ['value', 'maybe.avsc', 'ann'],
   ['key', 'id.avsc', { id: 7 }],

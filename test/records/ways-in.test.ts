@@ -1,5 +1,7 @@
 // Sends each record through every way in, and compares the result with that of a seed's file.
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { sampledTest } from '../support/full-test.ts'
+import { sampleAt } from '../support/sample-at.ts'
 import { seedsOf } from '../support/seeds.ts'
 import { type Bench, startBench } from './bench.ts'
 import { type Case, caseOf, type TopicShape } from './generator.ts'
@@ -81,7 +83,7 @@ async function compare(given: Case) {
   return outcomes
 }
 
-test.each(seedsOf(1, 120))('every way in agrees on the record of seed %i', async (seed) => {
+test.each(seedsOf(1, 120, 2))('every way in agrees on the record of seed %i', async (seed) => {
   expect((await compare(caseOf(seed))).length).toBeGreaterThan(3)
 })
 
@@ -90,15 +92,17 @@ const fileOf = (text: string): Case['file'] => ({
   text: `${text}\n`,
 })
 
-test.each([
-  ['key', 'text.avsc', '{"key":"ann","value":null}', '06616e6e'],
-  ['key', 'long.avsc', '{"key":7,"value":null}', '0e'],
-  ['key', 'long.avsc', '{"key":"7","value":null}', '0e'],
-  ['value', 'flag.avsc', '{"value":true}', '01'],
-  ['value', 'text.avsc', '{"value":"ann"}', '06616e6e'],
-  ['value', 'id.avsc', '{"value":"{\\"id\\":7}"}', '0e'],
-  ['value', 'id.avsc', 'key,value\nann,"{""id"":7}"', '0e'],
-] as const)("the %s's subject with %s encodes %j", async (part, schema, text, payload) => {
+test.each(
+  sampleAt([4], [
+    ['key', 'text.avsc', '{"key":"ann","value":null}', '06616e6e'],
+    ['key', 'long.avsc', '{"key":7,"value":null}', '0e'],
+    ['key', 'long.avsc', '{"key":"7","value":null}', '0e'],
+    ['value', 'flag.avsc', '{"value":true}', '01'],
+    ['value', 'text.avsc', '{"value":"ann"}', '06616e6e'],
+    ['value', 'id.avsc', '{"value":"{\\"id\\":7}"}', '0e'],
+    ['value', 'id.avsc', 'key,value\nann,"{""id"":7}"', '0e'],
+  ] as const),
+)("the %s's subject with %s encodes %j", async (part, schema, text, payload) => {
   const [{ result }] = await compare({
     shape: { partitions: 3, [part]: schema },
     file: fileOf(text),
@@ -109,7 +113,7 @@ test.each([
   ])
 })
 
-test.each([
+sampledTest(4).each([
   ['{"value":{"id":7},"valueSchema":"refund"}', '00000000010e'],
   ['{"value":{"base64":"Dg=="},"valueSchema":{"subject":"refund","encoded":true}}', '00000000010e'],
   ['{"value":"bad","valueSchema":null}', '626164'],
@@ -120,12 +124,17 @@ test.each([
   expect(result.stored).toMatchObject([{ value }])
 })
 
-test.each([
-  ['{"value":{"id":7},"valueSchema":{"subjet":"refund"}}', /subjet.*Did you mean subject\?/s],
-  ['{"value":{"id":7},"valueSchema":7}', /valueSchema/],
-  ['{"value":"poison"}', /valueSchema\\?": null/],
-  ['{"key":"ann","value":null}', /keySchema\\?"?: null/],
-])('%s is refused, with advice', async (text, advice) => {
+test.each(
+  sampleAt(
+    [2],
+    [
+      ['{"value":{"id":7},"valueSchema":{"subjet":"refund"}}', /subjet.*Did you mean subject\?/s],
+      ['{"value":{"id":7},"valueSchema":7}', /valueSchema/],
+      ['{"value":"poison"}', /valueSchema\\?": null/],
+      ['{"key":"ann","value":null}', /keySchema\\?"?: null/],
+    ],
+  ),
+)('%s is refused, with advice', async (text, advice) => {
   const shape = { partitions: 1, key: 'id.avsc', value: 'id.avsc' } as const
   for (const { refusal, result } of await compare({ shape, file: fileOf(text) })) {
     expect(refusal?.replaceAll(/\s+/g, ' ')).toMatch(advice)
@@ -139,7 +148,7 @@ test('text that starts with a schema ID is not encoded again', async () => {
   expect(result.stored).toMatchObject([{ key: '000000000206616e6e' }])
 })
 
-test.each([
+sampledTest(3).each([
   ['text.avsc', 'ann', '06616e6e'],
   ['text.avsc', '7', '0237'],
   ['text.avsc', '[eu]', '085b65755d'],

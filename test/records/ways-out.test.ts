@@ -3,6 +3,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type Random, seededRandom } from '../../base/random.ts'
 import { idPrefix, SCHEMA_HEADERS } from '../../src/addons/registry/serde/wire.ts'
 import { partitionOfKey } from '../../src/client/partitioner.ts'
+import { fullTest } from '../support/full-test.ts'
+import { sampleAt } from '../support/sample-at.ts'
 import { seedsOf } from '../support/seeds.ts'
 import { type Bench, startBench, type Target } from './bench.ts'
 import { OTHER_SUBJECT, pick, type RecordFile, type SchemaFile, shapeOf } from './generator.ts'
@@ -184,7 +186,7 @@ async function copyEveryWay(shape: Omit<Target, 'topic'>, all: readonly Original
   }
 }
 
-test.each(seedsOf(1, 16))('every way out and in copies the topic of seed %i', async (seed) => {
+fullTest.each(seedsOf(1, 16))('every way out and in copies the topic of seed %i', async (seed) => {
   const random = seededRandom(seed)
   const shape = { ...shapeOf(random), config: {} }
   const records = []
@@ -193,10 +195,12 @@ test.each(seedsOf(1, 16))('every way out and in copies the topic of seed %i', as
   await copyEveryWay(shape, records)
 })
 
-test.each([
-  ['an Avro string', 'text.avsc', hex('06 616e6e')],
-  ['JSON with spaces', 'any.json', utf8('{"id": 7}')],
-] as const)('a key that is %s keeps its bytes', async (_, file, payload) => {
+test.each(
+  sampleAt([1], [
+    ['an Avro string', 'text.avsc', hex('06 616e6e')],
+    ['JSON with spaces', 'any.json', utf8('{"id": 7}')],
+  ] as const),
+)('a key that is %s keeps its bytes', async (_, file, payload) => {
   const bytes = Buffer.concat([idPrefix(await bench.register(`way-${file}`, file)), payload])
   const key = { bytes, needsSchema: file === 'any.json' }
   await copyEveryWay({ partitions: 3, key: file }, [{ key, value: { bytes: utf8('x') } }])

@@ -1,7 +1,8 @@
 // An application continues from its changelogs. write-streams.ts lists the records that it had
 // processed.
 import * as streams from 'samsa/streams'
-import { expect, test } from 'vitest'
+import { expect } from 'vitest'
+import { sampledTest } from '../support/full-test.ts'
 import { notesOf, releasesWith } from './recorded.ts'
 import { openStreamsData } from './resume-streams.ts'
 import { topologyOf } from './shop-application.ts'
@@ -9,7 +10,7 @@ import { topologyOf } from './shop-application.ts'
 /** The number of records that the release wrote to `out`. */
 const OLD_RESULTS = 6
 
-test.each(releasesWith('changelogs'))(
+sampledTest(7).each(releasesWith('changelogs'))(
   'counts, windows, sessions, joins and foreign-key joins keep their state (%s)',
   async (commit) => {
     const { start } = notesOf(commit, 'changelogs')

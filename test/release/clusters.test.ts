@@ -7,7 +7,9 @@ import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import { ClusterHarness } from '../support/cluster-harness.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { fetchDraft, fetched } from '../support/requests.ts'
+import { sampleAt } from '../support/sample-at.ts'
 import { Links, TxnClient } from '../support/txn-client.ts'
 import { committedValues } from '../support/txn-producer.ts'
 import { copyInto } from './contents.ts'
@@ -59,7 +61,7 @@ async function expectValues(links: Links, topic: string, expected: string[][]): 
   }
 }
 
-test.each(releasesWith('cluster'))(
+sampledTest(5).each(releasesWith('cluster'))(
   'three killed nodes keep their transactions and abort the open one (%s)',
   async (commit) => {
     const { bench, contents, links } = found(`${commit}/cluster`)
@@ -103,7 +105,7 @@ test.each(releasesWith('cluster'))(
   },
 )
 
-test.each(releasesWith('growing'))(
+test.each(sampleAt([1], releasesWith('growing')))(
   'killed new voters do not form a cluster without the node that has the data (%s)',
   async (commit) => {
     const { bench, contents, links } = found(`${commit}/growing`)

@@ -19,6 +19,7 @@ import { batchesIn, recordsIn } from '../support/batches.ts'
 import { BrokerHarness, DATA } from '../support/broker-harness.ts'
 import type { RawLink } from '../support/raw-link.ts'
 import { fetchDraft, fetched, offsetAt, produced, produceDraft } from '../support/requests.ts'
+import { sampleOf } from '../support/sample.ts'
 import { type Contents, copyInto, readFrom } from './contents.ts'
 
 const EARLIEST = -2
@@ -38,7 +39,7 @@ test('there are fixtures of a cleanly stopped and of a killed broker', () => {
   expect(directories).toEqual(expect.arrayContaining(['5f1cce0/clean', '5f1cce0/killed']))
 })
 
-describe.each(directories)('the directory %s', (name) => {
+describe.each(sampleOf(directories, 3))('the directory %s', (name) => {
   const contents = JSON.parse(readFileSync(path.join(here, `${name}.json`), 'utf8')) as Contents
   const open = (): Promise<BrokerHarness> =>
     BrokerHarness.start({

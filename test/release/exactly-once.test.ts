@@ -4,6 +4,7 @@ import path from 'node:path'
 import * as streams from 'samsa/streams'
 import { describe, expect, test } from 'vitest'
 import { run } from '../support/command-line.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { clickIn, OPTIONS, topologyOf } from './exactly-once-application.ts'
 import { recordedPath, releasesWith } from './recorded.ts'
 import { openStreamsData } from './resume-streams.ts'
@@ -12,7 +13,7 @@ const COMMITS = '__consumer_offsets-0/00000000000000000000.log'
 /** Later releases commit with sequence 0. */
 const WITH_SEQUENCE_MINUS_ONE = 'e33d545c'
 
-test.each(releasesWith('crashed-streams'))(
+sampledTest(2).each(releasesWith('crashed-streams'))(
   'an application with default options counts the records of open transactions once (%s)',
   async (commit) => {
     const { warnings, resume, produce, read } = await openStreamsData(commit, 'crashed-streams')

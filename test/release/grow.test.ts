@@ -2,7 +2,7 @@
 // the original node.
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
-import { expect, test } from 'vitest'
+import { expect } from 'vitest'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
@@ -10,6 +10,7 @@ import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partiti
 import { areFullyReplicated, replicationIncreases } from '../../src/cli/cluster/widen.ts'
 import { byTopic } from '../../src/client/topic-partition.ts'
 import { ClusterHarness } from '../support/cluster-harness.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { offsetAt } from '../support/requests.ts'
 import { type Contents, copyInto, readFrom } from './contents.ts'
 
@@ -18,7 +19,7 @@ const LATEST = -1
 const VOTERS = [4, 5, 6]
 const QUORUM = VOTERS.map((id, i) => `${id}@127.0.0.1:${9501 + i}`).join(',')
 
-test.each(['clean', 'killed'])(
+sampledTest(2).each(['clean', 'killed'])(
   'expands the directory of the %s node and survives the loss of that node',
   async (name) => {
     const place = path.join(import.meta.dirname, '5f1cce0', name)

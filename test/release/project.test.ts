@@ -7,6 +7,7 @@ import { UsedIds } from '../../src/cli/start/used-ids.ts'
 import { fakeContext } from '../cli/fake-context.ts'
 import { repository } from '../cli/project/harness.ts'
 import { idsOf, recordSchema } from '../cli/project/ids.ts'
+import { fullTest } from '../support/full-test.ts'
 import { skipWithout } from '../support/platform.ts'
 import { copyInto } from './contents.ts'
 import { notesOf, recordedPath, releasesWith } from './recorded.ts'
@@ -34,7 +35,7 @@ describe.each(releasesWith('project'))('%s', (commit) => {
     expect(await register('other', recordSchema('Money'))).toBe(written.money)
   })
 
-  test.for([
+  fullTest.for([
     ['into memory', 'samsa-data', ['memory: true']],
     ['to another data-dir', 'samsa-data', ['data-dir: other']],
     ['into memory after a start', 'samsa-data', ['', 'memory: true']],
@@ -54,7 +55,7 @@ describe.each(releasesWith('project'))('%s', (commit) => {
     expect(await register('new', recordSchema('New'))).toBe(written.gone + 1)
   })
 
-  test('commands do not take another broker for the stopped one', async (context) => {
+  fullTest('commands do not take another broker for the stopped one', async (context) => {
     skipWithout(context, 'signals')
     const { root, run, ok } = await repository()
     cpSync(recordedPath(commit, 'project/samsa-data'), `${root}/samsa-data`, { recursive: true })

@@ -2,13 +2,14 @@
 // lists the records that it had processed.
 import * as streams from 'samsa/streams'
 import { expect, test } from 'vitest'
+import { sampledTest } from '../support/full-test.ts'
 import { notesOf, releasesWith, scratchCopy } from './recorded.ts'
 import { openStreamsData } from './resume-streams.ts'
 import { topologyOf } from './shop-application.ts'
 
 const WITHOUT_JOIN_SIDE = ['aa8a4389', '57bc89de', '3bb4d580', '6cc728f5']
 
-test.each(releasesWith('state'))(
+sampledTest(6).each(releasesWith('state'))(
   'stores are read from their .run files, and joins and subscriptions continue (%s)',
   async (commit) => {
     const { start } = notesOf(commit, 'changelogs')

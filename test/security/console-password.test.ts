@@ -1,6 +1,7 @@
 // Tests which consoles and cluster registries require a password.
 import { writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { fullTest } from '../support/full-test.ts'
 import { skipWithout } from '../support/platform.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
 import { clusterPort, startCommand } from './running-command.ts'
@@ -50,7 +51,7 @@ test('every console requires SAMSA_TOKEN if it is set', async (context) => {
   expect(await statuses(open.out)).toEqual([200, 200])
 })
 
-test('a console or registry that holds credentials requires a password', async (context) => {
+fullTest('a console or registry that holds credentials requires a password', async (context) => {
   skipWithout(context, 'signals')
   const cwd = scratchDirectory()
   const client = `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${LOGIN};\n`

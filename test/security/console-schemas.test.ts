@@ -1,5 +1,6 @@
 // Tests who may register a schema through the console.
 import { expect, test } from 'vitest'
+import { fullTest } from '../support/full-test.ts'
 import { skipWithout } from '../support/platform.ts'
 import { startCommand } from './running-command.ts'
 
@@ -45,7 +46,7 @@ test('ACLs decide for which topics the console registers schemas', async (contex
   expect((await call('subjects', {})).body).toEqual(['orders-value'])
 })
 
-test('a read-only console registers no schema', async (context) => {
+fullTest('a read-only console registers no schema', async (context) => {
   skipWithout(context, 'signals')
   const { address, registry } = (
     await consoleIn((await startCommand(START)).out).call('cluster', {})

@@ -108,7 +108,7 @@ fullTest.each([
   await expect.poll(broker.printed, PATIENT).toMatch(message)
 })
 
-test('does not trust other CAs than those of its truststore', async () => {
+fullTest('does not trust other CAs than those of its truststore', async () => {
   const options = 'ssl.truststore.location="other.pem"'
   const broker = await start(BROKER, options, keysAt('/keys'), { NODE_EXTRA_CA_CERTS: 'ca.pem' })
   await expect(logIn(broker)).rejects.toThrow(/authentication failed/i)

@@ -20,7 +20,7 @@ import { startKafka } from '../../src/testing/index.ts'
 import { begin } from '../support/command-line.ts'
 import { startCommand, clusterPort } from './running-command.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
-import { fullTest } from '../support/full-test.ts'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { IS_FULL } from '../support/sample.ts'
 import { captureWarnings } from '../testing/capture-warnings.ts'
 
@@ -183,10 +183,16 @@ describe('a fixture with a listener that has no passwords', () => {
     return [await register(kafka, undefined), await publish(kafka, undefined)]
   }
 
-  test.each(Object.entries({ ssl, oauth }))('is as open as its %s listener', async (_, config) => {
-    expect(await writeAnonymously(config)).toEqual(['allowed', 'allowed'])
-    expect(await writeAnonymously({ ...config, ...ACLS })).toEqual(['unauthorized', 'unauthorized'])
-  })
+  sampledTest(2).each(Object.entries({ ssl, oauth }))(
+    'is as open as its %s listener',
+    async (_, config) => {
+      expect(await writeAnonymously(config)).toEqual(['allowed', 'allowed'])
+      expect(await writeAnonymously({ ...config, ...ACLS })).toEqual([
+        'unauthorized',
+        'unauthorized',
+      ])
+    },
+  )
 
   test('uses the passwords of another listener', async () => {
     const results = await writeAnonymously({

@@ -21,6 +21,7 @@ import {
   NO_READER,
   TYPO,
 } from '../../support/flow-reports.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const shop = graphOf(
   flowReport(
@@ -92,16 +93,19 @@ test('needs a new layout for new connections, but not for new numbers', () => {
   expect(shapeOf({ ...shop, edges: shop.edges.slice(1) })).not.toBe(shapeOf(shop))
 })
 
-test.each([300, 1200])('lays out 100 topics with cycles without overlaps in %i pixels', (width) => {
-  for (const part of componentsOf(stackTopics(graphOf(hundredTopics(1))))) {
-    const { nodes, edges } = layoutsOf(part)(width)
-    for (const { path } of edges.values()) assert.doesNotMatch(path, /NaN|^$/)
-    for (const a of nodes.values()) {
-      for (const b of nodes.values())
-        assert.ok(a === b || Math.abs(a.x - b.x) > 156 || Math.abs(a.y - b.y) > 46)
+test.each(sampleAt([1], [300, 1200]))(
+  'lays out 100 topics with cycles without overlaps in %i pixels',
+  (width) => {
+    for (const part of componentsOf(stackTopics(graphOf(hundredTopics(1))))) {
+      const { nodes, edges } = layoutsOf(part)(width)
+      for (const { path } of edges.values()) assert.doesNotMatch(path, /NaN|^$/)
+      for (const a of nodes.values()) {
+        for (const b of nodes.values())
+          assert.ok(a === b || Math.abs(a.x - b.x) > 156 || Math.abs(a.y - b.y) > 46)
+      }
     }
-  }
-})
+  },
+)
 
 test('orders nodes from source to sink whatever their names, and downwards if narrow', () => {
   const clients = [flowClient('__proto__', [], ['x']), flowClient('x', ['x', 'a'], ['a'])]

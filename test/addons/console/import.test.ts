@@ -11,7 +11,7 @@ import {
 } from '../../../src/addons/console/page/produce/import-run.ts'
 import { MAX_IDLE_MS, MAX_UPLOADS } from '../../../src/addons/console/import-uploads.ts'
 import { ConsoleHarness } from './console-harness.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 let harness: ConsoleHarness
 
@@ -40,7 +40,7 @@ const A = '{"key":"ä","value":"1,5","timestamp":7}'
 const B = '{"key":"b","value":"2","timestamp":8}'
 const TABLE = 'key,value,timestamp\nä,"1,5",7\nb,2,8\n'
 
-test.each([
+sampledTest(3).each([
   ['one array', 'x.json', `[${A},${B}]`],
   ['one array over many lines', 'x.json', JSON.stringify(JSON.parse(`[${A},${B}]`), null, 2)],
   ['one array in a .jsonl file', 'x.jsonl', `[${A},${B}]\n`],

@@ -16,6 +16,7 @@ import { errorResponseFor } from '../../../src/broker/handlers/dispatch/error-re
 import { deleteRecordsAt } from '../../../src/client/admin/delete-all-records.ts'
 import { commitOffsets, EARLIEST, Link } from '../../../src/client/index.ts'
 import { startHarness } from '../../client/cluster-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let harness: Awaited<ReturnType<typeof startHarness>>
 
@@ -65,7 +66,7 @@ test('a size is unknown if a replica does not report its own', async () => {
   expect(await sizes()).toEqual([null, null])
 })
 
-test('the overview says that its throughput lacks a partition', async () => {
+fullTest('the overview says that its throughput lacks a partition', async () => {
   const session = newSession()
   const failures = async () => {
     await harness.cluster.pass(20_000)

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { PARTITIONERS, partitionOfKey } from '../../../src/client/partitioner.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { integerText } from '../../../src/addons/console/binary-content.ts'
 import { previewOf } from '../../../src/addons/console/previews.ts'
@@ -45,32 +46,35 @@ function merged(partitions, isNewest: boolean) {
   }
 }
 
-test('pages of any size return every record once, merged by time, for any batch layout', async () => {
-  const bench = await ConsoleHarness.start()
-  await bench.create('t', 3)
-  const random = seededRandom(7)
-  const below = (limit: number) => Math.floor(random.float() * limit)
-  const partitions = [[], [], []]
-  for (let n = 0; n < 40; n++) {
-    const partition = below(3)
-    // Producer clocks differ, so timestamps can go backwards within a partition.
-    const lot = Array.from({ length: 1 + below(9) }, (_, i) => {
-      const timestamp = 1_000_000 + n * 100 + below(400)
-      return { ...record(`${partition} ${n} ${i}`, { partition }), timestamp }
-    })
-    await bench.produce('t', lot, below(2) === 0 ? {} : gzip())
-    partitions[partition].push(...lot)
-  }
-  for (const [at, count] of [
-    ['newest', 7],
-    ['newest', 1000],
-    ['oldest', 13],
-  ] as const) {
-    const rows = await allPages(bench, { topic: 't', partitions: null, place: { at } }, count)
-    const expected = merged(partitions, at === 'newest').map(({ value }) => value.toString())
-    expect(textsOf(rows)).toEqual(expected)
-  }
-})
+fullTest(
+  'pages of any size return every record once, merged by time, for any batch layout',
+  async () => {
+    const bench = await ConsoleHarness.start()
+    await bench.create('t', 3)
+    const random = seededRandom(7)
+    const below = (limit: number) => Math.floor(random.float() * limit)
+    const partitions = [[], [], []]
+    for (let n = 0; n < 40; n++) {
+      const partition = below(3)
+      // Producer clocks differ, so timestamps can go backwards within a partition.
+      const lot = Array.from({ length: 1 + below(9) }, (_, i) => {
+        const timestamp = 1_000_000 + n * 100 + below(400)
+        return { ...record(`${partition} ${n} ${i}`, { partition }), timestamp }
+      })
+      await bench.produce('t', lot, below(2) === 0 ? {} : gzip())
+      partitions[partition].push(...lot)
+    }
+    for (const [at, count] of [
+      ['newest', 7],
+      ['newest', 1000],
+      ['oldest', 13],
+    ] as const) {
+      const rows = await allPages(bench, { topic: 't', partitions: null, place: { at } }, count)
+      const expected = merged(partitions, at === 'newest').map(({ value }) => value.toString())
+      expect(textsOf(rows)).toEqual(expected)
+    }
+  },
+)
 
 function gzip() {
   return { compression: 'gzip', codecs: new Codecs() } as const

@@ -16,6 +16,7 @@ import { basesOf, rowOf } from '../../../src/addons/lab/partition-rows.ts'
 import { Recording } from '../../../src/addons/lab/recording.ts'
 import { GAP_PX, layOutRow, wrapRow } from '../../../src/addons/lab/row-layout.ts'
 import { playSteps } from '../../../src/addons/lab/script.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { lessonFiles } from './lesson-files.ts'
 
 /** Plays the first steps of a lesson, and records the run as the page does. */
@@ -99,7 +100,7 @@ const NO_FOCUS = {
   selected: undefined,
 }
 
-test.each([
+sampledTest(2).each([
   ['17', 3, 'shop', 'overtaken'],
   ['14', 5, 'pool', 'missed'],
 ] as const)('lesson %s folds no record with a mark', async (lesson, done, group, outcome) => {
@@ -151,7 +152,7 @@ test('a deleted segment leaves an outline with its size, from its deletion until
   expect(recording.removedSince(before).records.size).toBe(0)
 })
 
-test.each([0, 73, 200, 218, 219, 400])(
+sampledTest(3).each([0, 73, 200, 218, 219, 400])(
   'with retention.bytes=%i, the broker deletes exactly the segments that are marked',
   async (limit) => {
     const { view, act, pass } = await lessonAfter('05', 1)
@@ -209,16 +210,19 @@ test.each(['', ' with the consumer protocol'])(
   },
 )
 
-test('a consumer that crashes while it joins never gets a longer countdown than its session', async () => {
-  for (const ms of [300, 600, 900, 1200]) {
-    const { lab, view, act, pass } = await lessonAfter('03', 1)
-    await act('add ann to readers', ms)
-    await act('crash ann')
-    const isTooLong = () => view.timeouts.get('ann')?.endsAt > lab.now + 3001
-    await pass(5000, isTooLong)
-    expect(isTooLong()).toBe(false)
-  }
-})
+fullTest(
+  'a consumer that crashes while it joins never gets a longer countdown than its session',
+  async () => {
+    for (const ms of [300, 600, 900, 1200]) {
+      const { lab, view, act, pass } = await lessonAfter('03', 1)
+      await act('add ann to readers', ms)
+      await act('crash ann')
+      const isTooLong = () => view.timeouts.get('ann')?.endsAt > lab.now + 3001
+      await pass(5000, isTooLong)
+      expect(isTooLong()).toBe(false)
+    }
+  },
+)
 
 test('no segment is deletable if the brokers only compact', async () => {
   const { view, act } = await lessonAfter('05', 1)
@@ -309,7 +313,7 @@ test('a record that overtakes the transaction does not pass, and is explained', 
   expect(obstacleOf(steps[6], truths, view)).toMatch(/before the open transaction.*Restart/)
 })
 
-test('a second juice after the transaction is not said to be unblocked', async () => {
+fullTest('a second juice after the transaction is not said to be unblocked', async () => {
   const { steps, view, act } = await lessonAfter('13', 6)
   for (const line of [
     'write "juice"',
@@ -364,7 +368,7 @@ test.each([
   expect(obstacleOf(steps[1], progressOf(steps[1].checks, view), view)).toMatch(hint)
 })
 
-test.each([
+sampledTest(5).each([
   [0, ['write "2 euros" with key cofee']],
   [1, ['write "1 euro" with key coffee']],
   [1, ['write "1 euro" with key coffee', 'write "1 euro" with key tea']],
@@ -388,7 +392,7 @@ test('a shrinking lag counts as progress before its check is true', async () => 
 
 const each = (...values: string[]) => values.map((value) => `write "${value}"`)
 
-test.each([
+sampledTest(6).each([
   [
     '05',
     0,

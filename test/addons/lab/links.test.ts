@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { afterEach, expect, test, vi } from 'vitest'
 import { randomBelow, randomOf } from '../../../base/random.ts'
 import { anyAct } from '../../e2e/lab/random-acts.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { openTab, type Tab } from './tab.ts'
 
@@ -27,7 +28,7 @@ async function expectSameInLink(tab: Tab, what: string) {
   tab.focus()
 }
 
-test.each(seedsOf(1, 4))('a link shows the same runs at any moment, seed %i', async (seed) => {
+fullTest.each(seedsOf(1, 4))('a link shows the same runs at any moment, seed %i', async (seed) => {
   const random = randomOf(seed, 'links')
   const tab = await openTab('?lesson=none')
   const { player } = tab
@@ -68,7 +69,7 @@ test('a link from 0.10.0 opens, with the action that its rounded time precedes',
   expect(player.run.recording.view.nodes.get('2')?.state).toBe('down')
 })
 
-test('an action removes the outdated run from the address', async () => {
+fullTest('an action removes the outdated run from the address', async () => {
   const tab = await openTab((await openTab('?lesson=01&step=2')).course.address)
   expect(tab.location.hash).toMatch(/^#run=/)
   tab.player.act(KILL)
@@ -84,7 +85,7 @@ test('the address names the step', async () => {
   expect((await openTab(tab.location.href)).course.step).toBe(1)
 })
 
-test.each(['?lesson=none', '?lesson=01&step=3'])(
+sampledTest(2).each(['?lesson=none', '?lesson=01&step=3'])(
   'Back and Forward keep the run of %s',
   async (url) => {
     const tab = await openTab(url)
@@ -111,16 +112,19 @@ test('every step of a finished lesson is open', async () => {
   expect(tab.player.run.recording.view.records.size).toBeGreaterThan(0)
 })
 
-test('a completed step is still done after a reload, until the learner restarts it', async () => {
-  let tab = await openTab('?lesson=1&step=1')
-  tab.course.skip()
-  tab = await openTab('', tab.options)
-  expect([tab.course.step, tab.course.isDone]).toEqual([0, true])
-  tab.course.startAt(0)
-  tab = await openTab('', tab.options)
-  expect([tab.course.step, tab.course.isDone]).toEqual([0, false])
-  tab.course.skip()
-  tab.course.go(1)
-  tab = await openTab('', tab.options)
-  expect([tab.course.step, tab.course.isDone]).toEqual([1, false])
-})
+fullTest(
+  'a completed step is still done after a reload, until the learner restarts it',
+  async () => {
+    let tab = await openTab('?lesson=1&step=1')
+    tab.course.skip()
+    tab = await openTab('', tab.options)
+    expect([tab.course.step, tab.course.isDone]).toEqual([0, true])
+    tab.course.startAt(0)
+    tab = await openTab('', tab.options)
+    expect([tab.course.step, tab.course.isDone]).toEqual([0, false])
+    tab.course.skip()
+    tab.course.go(1)
+    tab = await openTab('', tab.options)
+    expect([tab.course.step, tab.course.isDone]).toEqual([1, false])
+  },
+)

@@ -31,7 +31,7 @@ const AT_ANY_PACE: Record<string, Claim> = {
   },
 }
 
-const cases = sampleAt([6, 12], lessonFiles()).flatMap(([name, text]) =>
+const cases = sampleAt([6], lessonFiles()).flatMap(([name, text]) =>
   seedsOf(0, 1).map((seed) => ({ name, text, seed })),
 )
 

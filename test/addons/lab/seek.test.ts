@@ -6,6 +6,7 @@ import { outcomeOf } from '../../../src/addons/lab/group-facts.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
 import { readSeekTarget, TYPED_SEEK_TARGET } from '../../../src/addons/lab/seek.ts'
 import { START_TIME } from '../../../src/simulation/clients/batches.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { freeLearner } from './learner.ts'
 
 async function withConsumer(options: string, topic = '1 partition') {
@@ -35,16 +36,21 @@ test('a consumer reads on from each kind of target, and a seek commits nothing',
   expect(view.offsets.size).toBe(0)
 })
 
-test('a deleted offset is reset to the log end with latest, which auto commit stores', async () => {
-  const { view, act, ann, story } = await withConsumer(
-    'auto.offset.reset=latest, enable.auto.commit=true',
-    'retention.ms=1000',
-  )
-  await act('clean the logs', 400)
-  await act('seek ann to offset 0', 6000)
-  expect(story).toContain('ann, orders-0: offset 0 was out of range, and auto.offset.reset chose 3')
-  expect([ann().reads['orders-0'], view.offsets.get('readers/orders-0')]).toEqual([3, 3])
-})
+fullTest(
+  'a deleted offset is reset to the log end with latest, which auto commit stores',
+  async () => {
+    const { view, act, ann, story } = await withConsumer(
+      'auto.offset.reset=latest, enable.auto.commit=true',
+      'retention.ms=1000',
+    )
+    await act('clean the logs', 400)
+    await act('seek ann to offset 0', 6000)
+    expect(story).toContain(
+      'ann, orders-0: offset 0 was out of range, and auto.offset.reset chose 3',
+    )
+    expect([ann().reads['orders-0'], view.offsets.get('readers/orders-0')]).toEqual([3, 3])
+  },
+)
 
 test('a seek in one partition does not move the others', async () => {
   const { act, ann } = await withConsumer('never commit', '3 partitions')
@@ -60,14 +66,14 @@ test.each(['-1', '25:00:00', 0])('a shared link cannot seek to %j', (to) => {
   expect(readAction({ do: 'seek', name: 'ann', to })).toBeUndefined()
 })
 
-test('the lookup of a time outlasts a leader that does not respond', async () => {
+fullTest('the lookup of a time outlasts a leader that does not respond', async () => {
   const { act, ann } = await withConsumer('commit after processing')
   await act('pause the leader of orders-0', 400)
   await act('seek ann to the time of "b"', 15_000)
   expect(ann().seeks?.['orders-0']?.offset).toBe(1)
 })
 
-test('the story names ListOffsets, and says if it has found no record', async () => {
+fullTest('the story names ListOffsets, and says if it has found no record', async () => {
   const { act, story } = await withConsumer('never commit')
   const lastSeek = () => story.findLast((line) => line.startsWith('ann, orders-0: '))
   await act('seek ann to the time of "c"')
@@ -81,7 +87,7 @@ test('the story names ListOffsets, and says if it has found no record', async ()
   }
 })
 
-test('a rebalance marks a seek as revoked, and its check stays true', async () => {
+fullTest('a rebalance marks a seek as revoked, and its check stays true', async () => {
   const { view, act, ann } = await withConsumer('commit after processing')
   await act('seek ann to offset 0')
   expect(ann().seeks?.['orders-0']?.isRevoked).toBeUndefined()
@@ -90,7 +96,7 @@ test('a rebalance marks a seek as revoked, and its check stays true', async () =
   expect(holds('a consumer in group readers has done a seek to offset 0', view)).toBe(true)
 })
 
-test('each repeated delivery counts as a duplicate', async () => {
+fullTest('each repeated delivery counts as a duplicate', async () => {
   const { view, act } = await withConsumer('never commit')
   for (const offset of [0, 1]) await act(`seek ann to offset ${offset}`)
   expect(outcomeOf(view, 'readers').duplicates).toBe(5)

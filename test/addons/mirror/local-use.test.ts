@@ -8,6 +8,7 @@ import { buildBatch } from '../../../protocol/records/index.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, produceDraft, createTopic, fetchDraft, fetched } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
@@ -134,7 +135,7 @@ test('--once empties the copy of a source that was emptied and has no new record
   expect(await bench.served(read)).toEqual([])
 })
 
-test.each([
+sampledTest(3).each([
   [['--max-size', '1B'], []],
   [
     ['--max-size', '1B'],
@@ -178,7 +179,7 @@ test('the limit of a killed run causes a warning once the copy has been used', a
   expect((await bench.once()).printed()).toContain('or an earlier run had a limit')
 })
 
-test.each(seedsOf(1, 20, 5))(
+test.each(seedsOf(1, 20, 2))(
   'a local group gets every committed record, or the mirror warns: seed %i',
   async (seed) => {
     const { bench, there, producer, writeInTransaction } = await setUp()

@@ -1,6 +1,7 @@
 // The mirror creates its topics in batches, and resumes wherever it was killed.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Link } from '../../../src/client/index.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { append, createTopic, readAll } from '../../support/requests.ts'
 import { SHORT_STRIDE } from '../../support/sample.ts'
 import { MirrorHarness } from './mirror-harness.ts'
@@ -27,7 +28,7 @@ test('creates 300 topics with two requests, and none when it resumes', async () 
   expect(creations()).toBe(2)
 })
 
-test('resumes after a kill at any tick', async () => {
+fullTest('resumes after a kill at any tick', async () => {
   let kills = 0
   for (let ticks = 0, wasKilled = true; wasKilled; ticks += SHORT_STRIDE) {
     const { bench, names } = await withTopics(3)

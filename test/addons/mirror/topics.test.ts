@@ -8,6 +8,7 @@ import { DeleteGroups } from '../../../protocol/api/42-delete-groups.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic, readAll } from '../../support/requests.ts'
 import { commit, committed, MirrorHarness, SMALL } from './mirror-harness.ts'
@@ -64,80 +65,86 @@ test('sends only read requests to the source, and creates nothing there', async 
   expect(run.printed()).toContain("No topic in the source cluster matches 'absent'")
 })
 
-test('follows topics that are created, expanded, reconfigured, recreated and deleted', async () => {
-  const { bench, there } = await MirrorHarness.withSource(['log.retention.hours=1000'])
-  const configs = { 'segment.ms': '5000000', 'leader.replication.throttled.replicas': '0:1' }
-  for (const name of ['shop.grown', 'shop.anew', 'shop.deleted', 'shop.tmp', 'shopXother']) {
-    createTopic(there, name, { configs })
-    append(there, name, ['old'])
-  }
-  const run = await bench.follow('--topic', 'shop.*', '--exclude', '*.tm?')
-  const here = bench.link()
-  expect(topicsOf(here)).toEqual(['shop.anew/1', 'shop.deleted/1', 'shop.grown/1'])
-  expect(settingsOf(bench, 'shop.grown')).toEqual({
-    'retention.ms': '3600000000',
-    'segment.ms': '5000000',
-  })
-  createTopic(there, 'shop.made', { partitions: 2 })
-  const topics = [{ name: 'shop.grown', count: 3, assignments: null }]
-  there.sendRequest(CreatePartitions, 3, { topics, timeoutMs: 1000, validateOnly: false })
-  append(there, 'shop.grown', ['third'], 2)
-  const changes = [
-    { name: 'segment.ms', configOperation: 1, value: null },
-    { name: 'retention.ms', configOperation: 0, value: '-1' },
-  ]
-  const resources = [{ resourceType: 2, resourceName: 'shop.grown', configs: changes }]
-  there.sendRequest(IncrementalAlterConfigs, 1, { resources, validateOnly: false })
-  deleteTopic(there, 'shop.deleted')
-  deleteTopic(there, 'shop.anew')
-  createTopic(there, 'shop.anew')
-  append(there, 'shop.anew', ['new', 'newer'])
-  await bench.pass(6000)
-  expect(topicsOf(here)).toContain('shop.deleted/1')
-  await bench.pass(8000)
-  expect(topicsOf(here)).toEqual(['shop.anew/1', 'shop.grown/3', 'shop.made/2'])
-  expect(readAll(here, 'shop.grown', 2)).toEqual(['third'])
-  expect(readAll(here, 'shop.anew')).toEqual(['new', 'newer'])
-  expect(settingsOf(bench, 'shop.grown')).toEqual({ 'retention.ms': '-1' })
-  deleteTopic(here, 'shop.anew')
-  await bench.pass(3000)
-  expect(readAll(here, 'shop.anew')).toEqual(['new', 'newer'])
-  await run.stop()
-  expect(run.printed().match(/(?<=WARN  ).*/g)).toEqual([
-    'Not copying the topic configuration leader.replication.throttled.replicas: it is specific to the source cluster, or Samsa does not support its value',
-    'Copying topic shop.anew again because it was recreated in the source cluster',
-    'Mirroring is stalled: shop.deleted-0: the source cluster returned UNKNOWN_TOPIC_OR_PARTITION',
-    'Deleted topic shop.deleted because it was deleted in the source cluster',
-  ])
-})
+fullTest(
+  'follows topics that are created, expanded, reconfigured, recreated and deleted',
+  async () => {
+    const { bench, there } = await MirrorHarness.withSource(['log.retention.hours=1000'])
+    const configs = { 'segment.ms': '5000000', 'leader.replication.throttled.replicas': '0:1' }
+    for (const name of ['shop.grown', 'shop.anew', 'shop.deleted', 'shop.tmp', 'shopXother']) {
+      createTopic(there, name, { configs })
+      append(there, name, ['old'])
+    }
+    const run = await bench.follow('--topic', 'shop.*', '--exclude', '*.tm?')
+    const here = bench.link()
+    expect(topicsOf(here)).toEqual(['shop.anew/1', 'shop.deleted/1', 'shop.grown/1'])
+    expect(settingsOf(bench, 'shop.grown')).toEqual({
+      'retention.ms': '3600000000',
+      'segment.ms': '5000000',
+    })
+    createTopic(there, 'shop.made', { partitions: 2 })
+    const topics = [{ name: 'shop.grown', count: 3, assignments: null }]
+    there.sendRequest(CreatePartitions, 3, { topics, timeoutMs: 1000, validateOnly: false })
+    append(there, 'shop.grown', ['third'], 2)
+    const changes = [
+      { name: 'segment.ms', configOperation: 1, value: null },
+      { name: 'retention.ms', configOperation: 0, value: '-1' },
+    ]
+    const resources = [{ resourceType: 2, resourceName: 'shop.grown', configs: changes }]
+    there.sendRequest(IncrementalAlterConfigs, 1, { resources, validateOnly: false })
+    deleteTopic(there, 'shop.deleted')
+    deleteTopic(there, 'shop.anew')
+    createTopic(there, 'shop.anew')
+    append(there, 'shop.anew', ['new', 'newer'])
+    await bench.pass(6000)
+    expect(topicsOf(here)).toContain('shop.deleted/1')
+    await bench.pass(8000)
+    expect(topicsOf(here)).toEqual(['shop.anew/1', 'shop.grown/3', 'shop.made/2'])
+    expect(readAll(here, 'shop.grown', 2)).toEqual(['third'])
+    expect(readAll(here, 'shop.anew')).toEqual(['new', 'newer'])
+    expect(settingsOf(bench, 'shop.grown')).toEqual({ 'retention.ms': '-1' })
+    deleteTopic(here, 'shop.anew')
+    await bench.pass(3000)
+    expect(readAll(here, 'shop.anew')).toEqual(['new', 'newer'])
+    await run.stop()
+    expect(run.printed().match(/(?<=WARN  ).*/g)).toEqual([
+      'Not copying the topic configuration leader.replication.throttled.replicas: it is specific to the source cluster, or Samsa does not support its value',
+      'Copying topic shop.anew again because it was recreated in the source cluster',
+      'Mirroring is stalled: shop.deleted-0: the source cluster returned UNKNOWN_TOPIC_OR_PARTITION',
+      'Deleted topic shop.deleted because it was deleted in the source cluster',
+    ])
+  },
+)
 
-test('keeps records that local producers wrote between two runs, unless --overwrite is given', async () => {
-  const { bench, there } = await MirrorHarness.withSource()
-  for (const name of ['used', 'deleted', 'unused']) {
-    createTopic(there, name)
-    append(there, name, ['one'])
-  }
-  await bench.once()
-  await bench.served((here) => {
-    createTopic(here, 'namesake')
-    for (const name of ['used', 'deleted', 'namesake']) append(here, name, ['mine'])
-  })
-  deleteTopic(there, 'deleted')
-  createTopic(there, 'namesake')
-  for (const name of ['used', 'unused', 'namesake']) append(there, name, ['two'])
-  const contents = (here: RawLink) =>
-    ['used', 'deleted', 'unused', 'namesake'].map((name) => readAll(here, name).join())
-  expect((await bench.once()).outcome).toBe('2 topics were not copied.')
-  const run = await bench.follow()
-  expect(run.printed()).toContain(
-    'Skipping topic used: local producers have written to it; use samsa mirror --overwrite to discard their records',
-  )
-  append(bench.link(), 'used', ['still mine'])
-  expect(contents(bench.link())).toEqual(['one,mine,still mine', 'one,mine', 'one,two', 'mine'])
-  await run.stop()
-  expect((await bench.once('--overwrite')).outcome).toBe(0)
-  expect(await bench.served(contents)).toEqual(['one,two', 'one,mine', 'one,two', 'two'])
-})
+fullTest(
+  'keeps records that local producers wrote between two runs, unless --overwrite is given',
+  async () => {
+    const { bench, there } = await MirrorHarness.withSource()
+    for (const name of ['used', 'deleted', 'unused']) {
+      createTopic(there, name)
+      append(there, name, ['one'])
+    }
+    await bench.once()
+    await bench.served((here) => {
+      createTopic(here, 'namesake')
+      for (const name of ['used', 'deleted', 'namesake']) append(here, name, ['mine'])
+    })
+    deleteTopic(there, 'deleted')
+    createTopic(there, 'namesake')
+    for (const name of ['used', 'unused', 'namesake']) append(there, name, ['two'])
+    const contents = (here: RawLink) =>
+      ['used', 'deleted', 'unused', 'namesake'].map((name) => readAll(here, name).join())
+    expect((await bench.once()).outcome).toBe('2 topics were not copied.')
+    const run = await bench.follow()
+    expect(run.printed()).toContain(
+      'Skipping topic used: local producers have written to it; use samsa mirror --overwrite to discard their records',
+    )
+    append(bench.link(), 'used', ['still mine'])
+    expect(contents(bench.link())).toEqual(['one,mine,still mine', 'one,mine', 'one,two', 'mine'])
+    await run.stop()
+    expect((await bench.once('--overwrite')).outcome).toBe(0)
+    expect(await bench.served(contents)).toEqual(['one,two', 'one,mine', 'one,two', 'two'])
+  },
+)
 
 test('committed offsets follow the source until local consumers commit in their group', async () => {
   const { bench, there } = await MirrorHarness.withSource()

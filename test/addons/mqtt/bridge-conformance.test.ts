@@ -2,6 +2,7 @@
 // code of CONNACK (3.2.2.2) and DISCONNECT (3.14.2.1) that ends a connection.
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { Packet } from '../../../src/addons/mqtt/protocol/packets.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { type FaultyBridge, prepareBridge } from './faulty-bridge.ts'
 import { format } from './test-device.ts'
 
@@ -38,7 +39,7 @@ const endsAt = (cmd, head, code) => ({
 })
 
 describe('the properties of CONNACK', () => {
-  test.each([
+  sampledTest(4).each([
     { assignedClientIdentifier: 'other' },
     { reasonString: 'welcome' },
     { userProperties: { region: 'eu' } },
@@ -168,7 +169,7 @@ describe('the reason codes of CONNACK', () => {
     expect([errors(on), on.mqtt.levels]).toEqual([[expect.stringContaining(why)], [5]])
   })
 
-  test.each([
+  sampledTest(4).each([
     [0x80, 'unspecified error'],
     [0x81, 'malformed packet'],
     [0x82, 'protocol error'],
@@ -236,7 +237,7 @@ describe('the reason codes of DISCONNECT', () => {
     [0xa2, 'wildcard subscriptions not supported', 'filter'],
   ] as const
 
-  test.each(CODES)('%i after SUBSCRIBE is reported as %s', async (code, name, about) => {
+  sampledTest(7).each(CODES)('%i after SUBSCRIBE is reported as %s', async (code, name, about) => {
     const on = await run(endsAt('subscribe', DISCONNECT, code), [IN])
     await on.pass(8000)
     const text = on.warnings().join('\n')
@@ -245,15 +246,18 @@ describe('the reason codes of DISCONNECT', () => {
     expect(errors(on)).toHaveLength(about === 'filter' ? 1 : 0)
   })
 
-  test.each(CODES)('%i (%s) after PUBLISH is about the %s', async (code, _name, about) => {
-    const on = await run(endsAt('publish', DISCONNECT, code), [OUT])
-    await on.command('a', 'shut')
-    await on.pass(12_000)
-    on.mqtt.endsWith = () => undefined
-    await on.pass(7000)
-    // A value without its MQTT topic is a dead letter.
-    expect(await on.delivered()).toEqual([about === 'message' ? 'shut' : 'out/a shut'])
-  })
+  sampledTest(7).each(CODES)(
+    '%i (%s) after PUBLISH is about the %s',
+    async (code, _name, about) => {
+      const on = await run(endsAt('publish', DISCONNECT, code), [OUT])
+      await on.command('a', 'shut')
+      await on.pass(12_000)
+      on.mqtt.endsWith = () => undefined
+      await on.pass(7000)
+      // A value without its MQTT topic is a dead letter.
+      expect(await on.delivered()).toEqual([about === 'message' ? 'shut' : 'out/a shut'])
+    },
+  )
 
   test('the bridge slows down if each working connection ends at once', async () => {
     const on = await run(endsAt('pingreq', DISCONNECT, 0x89), [IN])

@@ -17,7 +17,7 @@ const SOURCES = ['commands', 'orders', 'configs', 'settings']
 const TARGETS = ['doors', 'lamps', 'dead', ...LEVELS]
 const EXPECTED_LINES = /to the dead-letter topic|never applies|may deliver messages twice/
 
-test.each(seedsOf(1, 48, 8))('the bridge loses and invents nothing, with seed %i', async (seed) => {
+test.each(seedsOf(1, 48, 2))('the bridge loses and invents nothing, with seed %i', async (seed) => {
   const history = historyOf(seed, { readsOwnMessages: false })
   const { pick, check, steps } = history
   const isFive = seed % 2 === 0

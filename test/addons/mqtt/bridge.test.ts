@@ -4,6 +4,8 @@ import { parseRoute } from '../../../src/addons/mqtt/routes.ts'
 import type { Listening } from '../../../src/net/network.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, recordsOf, until } from '../../support/broker-client.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 import { createTopics } from '../../../src/client/admin/topics.ts'
 import { FakeMqttBroker } from './fake-mqtt-broker.ts'
 
@@ -187,37 +189,43 @@ test('unsubscribes from filters of earlier routes that remain in the MQTT sessio
   expect(Math.max(...sizes)).toBe(8)
 })
 
-test.each([1_048_588, 2000])('keeps all bytes of a message above a limit of %i', async (limit) => {
-  const { bench, mqtt, texts } = await start(['a => t'], async (_, harness) => {
-    const configs = [{ name: 'max.message.bytes', value: String(limit) }]
-    const topics = ['t', 'dead'].map((name) => ({ name, numPartitions: 3, configs }))
-    await passing(harness, createTopics(await clientOf(harness), topics))
-  })
-  await until(bench, () => mqtt.subscriptions().length > 0)
-  const payloads = ['x', 'y'].map((letter) => `${letter.repeat(limit * 1.5)}.`)
-  for (const payload of payloads) mqtt.publish('a', payload)
-  await until(bench, () => mqtt.waiting.length === 0)
-  const parts = await texts('dead')
-  expect(parts.map(({ value }) => value).join('')).toBe(payloads.join(''))
-  const count = parts.length / 2
-  expect(parts.map(({ headers }) => headers.at(-1))).toEqual(
-    parts.map((_, index) => `mqtt.part=${(index % count) + 1}/${count}`),
-  )
-})
+test.each(sampleAt([1], [1_048_588, 2000]))(
+  'keeps all bytes of a message above a limit of %i',
+  async (limit) => {
+    const { bench, mqtt, texts } = await start(['a => t'], async (_, harness) => {
+      const configs = [{ name: 'max.message.bytes', value: String(limit) }]
+      const topics = ['t', 'dead'].map((name) => ({ name, numPartitions: 3, configs }))
+      await passing(harness, createTopics(await clientOf(harness), topics))
+    })
+    await until(bench, () => mqtt.subscriptions().length > 0)
+    const payloads = ['x', 'y'].map((letter) => `${letter.repeat(limit * 1.5)}.`)
+    for (const payload of payloads) mqtt.publish('a', payload)
+    await until(bench, () => mqtt.waiting.length === 0)
+    const parts = await texts('dead')
+    expect(parts.map(({ value }) => value).join('')).toBe(payloads.join(''))
+    const count = parts.length / 2
+    expect(parts.map(({ headers }) => headers.at(-1))).toEqual(
+      parts.map((_, index) => `mqtt.part=${(index % count) + 1}/${count}`),
+    )
+  },
+)
 
-test('reads a burst while Kafka is down, because its MQTT broker may not queue it', async () => {
-  const { bench, mqtt, bridge } = await start(['a => t'], (one) => (one.five = 'speaks'))
-  await until(bench, () => mqtt.subscriptions().length > 0)
-  expect(mqtt.received[0]).toMatchObject({ properties: { receiveMaximum: 65_535 } })
-  await bench.stop()
-  for (let i = 0; i < 20_000; i++) mqtt.publish('a', `${i}`.padEnd(200))
-  await until(bench, () => bridge.traffic().received > 0 && mqtt.unsent() === 0)
-  await bench.start()
-  await until(bench, () => mqtt.waiting.length === 0)
-  expect(bridge.traffic().delivered).toBe(20_000)
-})
+fullTest(
+  'reads a burst while Kafka is down, because its MQTT broker may not queue it',
+  async () => {
+    const { bench, mqtt, bridge } = await start(['a => t'], (one) => (one.five = 'speaks'))
+    await until(bench, () => mqtt.subscriptions().length > 0)
+    expect(mqtt.received[0]).toMatchObject({ properties: { receiveMaximum: 65_535 } })
+    await bench.stop()
+    for (let i = 0; i < 20_000; i++) mqtt.publish('a', `${i}`.padEnd(200))
+    await until(bench, () => bridge.traffic().received > 0 && mqtt.unsent() === 0)
+    await bench.start()
+    await until(bench, () => mqtt.waiting.length === 0)
+    expect(bridge.traffic().delivered).toBe(20_000)
+  },
+)
 
-test.each([
+sampledTest(3).each([
   { room: 1500, hasLater: true, connections: 3 },
   { room: 1500, hasLater: false, connections: 3 },
   { room: Infinity, hasLater: true, connections: 2 },

@@ -4,6 +4,7 @@ import { startBridge } from '../../../src/addons/mqtt/bridge/bridge.ts'
 import { parseRoute } from '../../../src/addons/mqtt/routes.ts'
 import { clientOf, passing, recordsOf, until } from '../../support/broker-client.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { FakeMqttBroker } from './fake-mqtt-broker.ts'
 
 /** Runs a bridge with the filter and stops it. */
@@ -38,7 +39,7 @@ async function afterRunWith(oldFilter, behavior = {}) {
   return { harness, mqtt, said, start, publish, values }
 }
 
-test.each([
+sampledTest(3).each([
   ['#', 'a/+'],
   ['a/+', '#'],
   ['a/+', '+/b'],

@@ -138,7 +138,7 @@ describe('an offline device', () => {
     expect(payloads(a).map(Number)).toEqual(numbers(3000))
   })
 
-  test('has large commands queued in Kafka rather than in memory', async () => {
+  fullTest('has large commands queued in Kafka rather than in memory', async () => {
     const { bench, client, write, wake, pass } = await startAsleep()
     for (const number of numbers(12)) await write('commands', [`a ${number}`.padEnd(900_000, '.')])
     await pass(500)

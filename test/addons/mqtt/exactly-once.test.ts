@@ -5,7 +5,7 @@ import { MAX_QUEUED_MESSAGES, MAX_WAITING_MESSAGES } from '../../../src/addons/m
 import { passing, recordsOf, until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
 import type { TestDevice } from './test-device.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 const HOUR = { sessionExpiryInterval: 3600 }
 const exactlyOnce = (topic: string) => ({ topic, qos: 2 as const })
@@ -118,7 +118,7 @@ describe.each([4, 5] as const)('protocol level %i', (version) => {
     expect(receiver.delivered).toEqual(sent)
   })
 
-  test.each(['stop', 'kill'] as const)(
+  sampledTest(2).each(['stop', 'kill'] as const)(
     'loses and repeats nothing after a %s, although the client still holds packet identifiers',
     async (how) => {
       const { resume, publisher, pass, restart, port } = await setUp(version)

@@ -171,21 +171,24 @@ describe('a shared subscription', () => {
     ])
   })
 
-  test('keeps more messages than fit in memory for offline members, across a kill', async () => {
-    const { bench, device, write, pass, port, restart } = await start(ROUTES)
-    const first = await device().connectFive('one', HOUR)
-    first.acknowledges = false
-    await first.subscribe(FILTER)
-    await write(
-      'commands',
-      numbers(1300).map((i) => `a ${i}`),
-    )
-    await pass(2500)
-    await restart(port, 'kill')
-    const again = await device().connectFive('one', HOUR, RESUME)
-    await until(bench, () => again.messages.length >= 1300)
-    expect(payloads(again).map(Number)).toEqual(numbers(1300))
-  })
+  fullTest(
+    'keeps more messages than fit in memory for offline members, across a kill',
+    async () => {
+      const { bench, device, write, pass, port, restart } = await start(ROUTES)
+      const first = await device().connectFive('one', HOUR)
+      first.acknowledges = false
+      await first.subscribe(FILTER)
+      await write(
+        'commands',
+        numbers(1300).map((i) => `a ${i}`),
+      )
+      await pass(2500)
+      await restart(port, 'kill')
+      const again = await device().connectFive('one', HOUR, RESUME)
+      await until(bench, () => again.messages.length >= 1300)
+      expect(payloads(again).map(Number)).toEqual(numbers(1300))
+    },
+  )
 
   test('delivers a message to a member that is authorized to read it', async () => {
     const guard = {

@@ -13,7 +13,7 @@ const DEVICE_LEVELS = ['door', 'gate', 'doorx', 'chat']
 /** The warnings about a message without a route are no excuse either: it must arrive. */
 const EXPECTED_LINES = /^MQTT messages$|was disconnected|to the dead-letter topic|never applies/
 
-test.each(seedsOf(1, 48, 8))('the port loses and invents nothing, with seed %i', async (seed) => {
+test.each(seedsOf(1, 48, 3))('the port loses and invents nothing, with seed %i', async (seed) => {
   const history = historyOf(seed)
   const { pick, check, steps } = history
   const world = await start(history.texts(), (bench, client) =>

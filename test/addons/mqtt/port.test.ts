@@ -5,7 +5,6 @@ import { passing, until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
 import type { TestDevice } from './test-device.ts'
 import { fullTest } from '../../support/full-test.ts'
-import { sampleAt } from '../../support/sample-at.ts'
 
 test('sends PUBACKs in order, once Kafka has the messages', async () => {
   const { bench, device, values, port } = await start()
@@ -212,17 +211,14 @@ function retain(bench: BrokerHarness, client: Client): Promise<unknown> {
   return passing(bench, produce(client, 'mqtt-retained', records))
 }
 
-test.each(sampleAt([1], [0, 1] as const))(
-  'a subscriber gets all retained messages, QoS %i',
-  async (qos) => {
-    const { bench, device } = await start(undefined, retain)
-    const reader = await device().connect('reader')
-    await reader.subscribe({ topic: '#', qos })
-    await until(bench, () => reader.messages.length >= RETAINED.length)
-    bench.advance(1000)
-    expect(reader.messages.map((message) => message.split(' ')[0])).toEqual(RETAINED)
-  },
-)
+fullTest.each([0, 1] as const)('a subscriber gets all retained messages, QoS %i', async (qos) => {
+  const { bench, device } = await start(undefined, retain)
+  const reader = await device().connect('reader')
+  await reader.subscribe({ topic: '#', qos })
+  await until(bench, () => reader.messages.length >= RETAINED.length)
+  bench.advance(1000)
+  expect(reader.messages.map((message) => message.split(' ')[0])).toEqual(RETAINED)
+})
 
 fullTest(
   'live messages overtake retained ones, except the retained message of their own topic',

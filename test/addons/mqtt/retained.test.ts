@@ -6,6 +6,7 @@ import { passing, until } from '../../support/broker-client.ts'
 import { recordsFrom, start } from './own-port.ts'
 import type { On } from './statements.ts'
 import type { TestDevice } from './test-device.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { sampleOf } from '../../support/sample.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 import { createTopics, deleteTopics } from '../../../src/client/admin/topics.ts'
@@ -58,7 +59,7 @@ test('a dead letter is retained whole, like any other message', async () => {
   expect((await served(on)).toSorted()).toEqual(expected)
 })
 
-test('an update that exceeds the limit clears the older retained message', async () => {
+fullTest('an update that exceeds the limit clears the older retained message', async () => {
   const records = Array.from({ length: 67 }, (_, i) => `big/${i} ${'x'.repeat(999_000)}`)
   const on = await start(['# => all'], async (bench, client) => {
     const topic = { name: 'mqtt-retained', numPartitions: 1 }

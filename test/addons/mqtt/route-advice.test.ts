@@ -4,6 +4,7 @@ import { Codecs } from '../../../protocol/records/index.ts'
 import { ALL_PERMISSIONS } from '../../../src/addons/mqtt/port/guard.ts'
 import { Consumer } from '../../../src/client/index.ts'
 import { commitOffsets } from '../../../src/client/admin/group-offsets.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { FakeMqttBroker } from './fake-mqtt-broker.ts'
 import { prepareBridge } from './faulty-bridge.ts'
 import { start } from './own-port.ts'
@@ -32,7 +33,7 @@ async function withQueuedCommand(filter, guard?) {
   return { write: world.write, said: world.said, visit, restart }
 }
 
-test.each(['cmd/d7', '$share/g/cmd/d7'])(
+sampledTest(2).each(['cmd/d7', '$share/g/cmd/d7'])(
   'a removed route delivers the queue of %s, and later records when it returns',
   async (filter) => {
     const { write, visit, restart } = await withQueuedCommand(filter)
@@ -138,7 +139,7 @@ test('a bridge with the default ID refuses the group of another MQTT broker', as
   for (const one of [world.mqtt, other]) expect(one.published).toEqual(['cmd/d7 1', 'cmd/d7 2'])
 })
 
-test.each([
+sampledTest(2).each([
   { port: 1884, errors: [expect.stringMatching(/Another running bridge.*--client-id/)] },
   { port: 1883, errors: [] },
 ])('of two bridges for localhost:1883, one that reaches $port', async ({ port, errors }) => {
@@ -242,7 +243,7 @@ test('warns of $share only next to an outbound route', async () => {
   expect(await run([shared])).toEqual([])
 })
 
-test.each([
+sampledTest(3).each([
   'UNSTABLE_OFFSET_COMMIT',
   'COORDINATOR_LOAD_IN_PROGRESS',
   'GROUP_AUTHORIZATION_FAILED',

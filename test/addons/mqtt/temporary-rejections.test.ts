@@ -1,6 +1,7 @@
 // The bridge with an MQTT broker that says "try again later", in each packet that can say so.
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { committedOffsets } from '../../../src/client/index.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import type { FakeMqttBroker } from './fake-mqtt-broker.ts'
 import { prepareBridge } from './faulty-bridge.ts'
 
@@ -99,17 +100,20 @@ describe.each(CODES)('%s', (packet, codes) => {
 })
 
 describe('PUBACK with "quota exceeded"', () => {
-  test.each([1, 2, 3, 4, 5, 6, 7, 8])('keeps the order in random run %i', async (seed) => {
-    const on = await prepare()
-    let state = seed
-    const chance = (share) => (state = (state * 48_271) % 0x7fff_ffff) % 100 < share * 100
-    on.mqtt.reasonOf = () => (chance(0.4) ? 0x97 : 0)
-    on.mqtt.endsWith = ({ cmd }) =>
-      cmd === 'publish' && chance(0.05) ? Buffer.from(disconnect(0x89)) : undefined
-    on.start()
-    await on.pass(8000)
-    await on.expectComplete()
-  })
+  sampledTest(4).each([1, 2, 3, 4, 5, 6, 7, 8])(
+    'keeps the order in random run %i',
+    async (seed) => {
+      const on = await prepare()
+      let state = seed
+      const chance = (share) => (state = (state * 48_271) % 0x7fff_ffff) % 100 < share * 100
+      on.mqtt.reasonOf = () => (chance(0.4) ? 0x97 : 0)
+      on.mqtt.endsWith = ({ cmd }) =>
+        cmd === 'publish' && chance(0.05) ? Buffer.from(disconnect(0x89)) : undefined
+      on.start()
+      await on.pass(8000)
+      await on.expectComplete()
+    },
+  )
 
   test('for one record is a stall, which no commit passes, also at a stop', async () => {
     const on = await prepare()

@@ -56,7 +56,7 @@ type Ids = Partial<Record<Name, number>>
 const ROUTES = ['pipe', 'file', 'console', 'export', 'seeded dump'] as const
 
 describe.each(ROUTES)('a copy by %s', (route) => {
-  test.each(seedsOf(1, 40, 6))('keeps the meaning of topic %i', async (seed) => {
+  test.each(seedsOf(1, 40, 2))('keeps the meaning of topic %i', async (seed) => {
     const plan = planOf(seed * ROUTES.length + ROUTES.indexOf(route), route)
     const source = await startCluster()
     const target = plan.isSameCluster ? source : await startCluster()

@@ -10,6 +10,8 @@ import {
   produce,
 } from '../../../src/client/index.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
+import { sampleOf } from '../../support/sample.ts'
 import { type Cluster, importFile, startCluster } from './copy-harness.ts'
 
 const KEYS = Array.from({ length: 40 }, (_, i) => `k${i}`)
@@ -100,8 +102,8 @@ const ROUTES: Record<
   },
 }
 
-describe.each(Object.entries(ROUTES))('a copy by %s', (route, copy) => {
-  test.each(PARTITIONERS)('finds %s after an ambiguous key', async (hash) => {
+describe.each(sampleOf(Object.entries(ROUTES), 3))('a copy by %s', (route, copy) => {
+  sampledTest(3).each(PARTITIONERS)('finds %s after an ambiguous key', async (hash) => {
     const cluster = await target()
     const printed = await copy(cluster, dumpOf([AMBIGUOUS, ...KEYS], hash))
     await expectPlaced(cluster, hash, KEYS.length + 1)
@@ -146,7 +148,7 @@ describe.each(Object.entries(ROUTES))('a copy by %s', (route, copy) => {
   })
 })
 
-test('late evidence decides for a file, and stops a pipe', async () => {
+fullTest('late evidence decides for a file, and stops a pipe', async () => {
   const text = dumpOf([...Array<string>(4100).fill(AMBIGUOUS), ...KEYS], 'crc32')
   const cluster = await target()
   await ROUTES['file']!(cluster, text)

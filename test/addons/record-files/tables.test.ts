@@ -6,6 +6,7 @@ import { type RecordForm, withFix } from '../../../src/addons/record-files/form.
 import { fileReader } from '../../../src/addons/record-files/record-file.ts'
 import { ConsoleHarness } from '../console/console-harness.ts'
 import { avro, load, text } from '../seed/harness.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { readEveryWay } from './ways-in.ts'
 
 let harness: ConsoleHarness
@@ -67,7 +68,7 @@ const ENCODINGS: [RecordForm, (table: string) => Buffer][] = [
   [{ encoding: 'windows-1252' }, (table) => Buffer.from(table.replace('€', '\x80'), 'latin1')],
 ]
 
-test.each([',', ';', '\t', '|'])(
+sampledTest(2).each([',', ';', '\t', '|'])(
   'reads one table with the separator %j, in any encoding and among titles and empty rows',
   async (separator) => {
     const form = {

@@ -4,6 +4,7 @@ import { beforeEach, expect, test } from 'vitest'
 import { ConsoleHarness } from '../console/console-harness.ts'
 import { lines } from '../seed/harness.ts'
 import { readEveryWay } from './ways-in.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { sampleSize } from '../../support/sample.ts'
 
 let harness: ConsoleHarness
@@ -150,7 +151,7 @@ test('agrees on the records, notices or error of a damaged or misdeclared file',
   )
 })
 
-test.each(WRITERS)('warns if a dump is stored whole (%#)', async (write) => {
+sampledTest(4).each(WRITERS)('warns if a dump is stored whole (%#)', async (write) => {
   const content = write([RECORD])
   for (const format of ['lines', content[0] === '"' ? 'table' : 'values']) {
     const { records, notices } = await read(content, { format })

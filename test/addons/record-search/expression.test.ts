@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { compileExpression } from '../../../src/addons/record-search/expression.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 const SUBJECT = {
   key: 'customer-7',
@@ -93,7 +94,7 @@ test.each([
   expect(() => compileExpression(text)).toThrow(sentence)
 })
 
-test.each([
+sampledTest(3).each([
   'value.a > 1',
   'value.a == "x"',
   'value.a + 1 > 1',

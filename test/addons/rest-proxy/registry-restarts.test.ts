@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { RegistryClient, SchemaRecords } from '../../../src/addons/registry/serde/index.ts'
 import { SELECTION_TTL_MS } from '../../../src/addons/rest-proxy/schemas.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { proxied, typeOf } from './harness.ts'
 
 const FORMATS = ['avro', 'protobuf', 'jsonschema'] as const
@@ -54,33 +55,36 @@ async function start() {
   }
 }
 
-test.each([1, 2, 3, 4, 5, 6])('every record reads back as it was sent (seed %i)', async (seed) => {
-  const { produce, pass, emptyRegistry, instance, sendRequest } = await start()
-  const random = seededRandom(seed)
-  const below = (limit: number) => random.uint32() % limit
-  for (let life = 0; life < 5; life++) {
-    // A topic keeps its schema until the registry restarts.
-    const format = FORMATS[below(3)]
-    const topics = new Map<string, ReturnType<typeof orderOf>>()
-    for (let step = 0; step < 3; step++) {
-      const topic = `t${below(2)}`
-      const drawn = orderOf(below(4) === 0 ? FORMATS[below(3)] : format, below(3))
-      const order = topics.get(topic) ?? { ...drawn, topic }
-      topics.set(topic, order)
-      const id = await produce(order, { value_schema: order.schema })
-      if (below(2) === 0) await produce(order, { value_schema_id: id })
-      const url = await instance({ format: order.format, 'auto.commit.enable': 'false' })
-      const partitions = [{ topic, partition: 0 }]
-      await sendRequest(`POST ${url}/assignments`, { partitions })
-      await sendRequest(`POST ${url}/positions/end`, { partitions })
-      await produce(order, { value_schema: order.schema })
-      expect(await sendRequest(`GET ${url}/records`)).toMatchObject([{ value: order.value }])
-      await sendRequest(`DELETE ${url}`)
+sampledTest(6).each([1, 2, 3, 4, 5, 6])(
+  'every record reads back as it was sent (seed %i)',
+  async (seed) => {
+    const { produce, pass, emptyRegistry, instance, sendRequest } = await start()
+    const random = seededRandom(seed)
+    const below = (limit: number) => random.uint32() % limit
+    for (let life = 0; life < 5; life++) {
+      // A topic keeps its schema until the registry restarts.
+      const format = FORMATS[below(3)]
+      const topics = new Map<string, ReturnType<typeof orderOf>>()
+      for (let step = 0; step < 3; step++) {
+        const topic = `t${below(2)}`
+        const drawn = orderOf(below(4) === 0 ? FORMATS[below(3)] : format, below(3))
+        const order = topics.get(topic) ?? { ...drawn, topic }
+        topics.set(topic, order)
+        const id = await produce(order, { value_schema: order.schema })
+        if (below(2) === 0) await produce(order, { value_schema_id: id })
+        const url = await instance({ format: order.format, 'auto.commit.enable': 'false' })
+        const partitions = [{ topic, partition: 0 }]
+        await sendRequest(`POST ${url}/assignments`, { partitions })
+        await sendRequest(`POST ${url}/positions/end`, { partitions })
+        await produce(order, { value_schema: order.schema })
+        expect(await sendRequest(`GET ${url}/records`)).toMatchObject([{ value: order.value }])
+        await sendRequest(`DELETE ${url}`)
+      }
+      emptyRegistry()
+      await pass(SELECTION_TTL_MS)
     }
-    emptyRegistry()
-    await pass(SELECTION_TTL_MS)
-  }
-})
+  },
+)
 
 test('a schema that takes an ID ends the other uses of that ID at once', async () => {
   const { produce, emptyRegistry } = await start()

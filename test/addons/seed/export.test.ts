@@ -5,7 +5,7 @@ import { ExportedFiles } from '../../../src/addons/seed/export-files.ts'
 import { produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { exportFiles, avro, type Files, lines, load, startTarget, text } from './harness.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 const FILES = {
   'seed.yaml': `
@@ -190,7 +190,7 @@ test('Avro values keep every bit, and trailing bytes are not dropped', async () 
   expect(records.map(({ value }) => Buffer.from(value).toString('hex', 5))).toEqual(payloads)
 })
 
-test.each([
+sampledTest(2).each([
   [
     'AVRO',
     avro('A', [{ name: 'id', type: { type: 'string', logicalType: 'uuid' } }]),

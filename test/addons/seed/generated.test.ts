@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { deleteTopics } from '../../../src/client/admin/topics.ts'
 import { Link } from '../../../src/client/index.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { load, NOW, startTarget, text } from './harness.ts'
 
 const DAY_MS = 86_400_000
@@ -32,7 +33,7 @@ test('generates records that end at the time of loading, or start at startTime',
   expect(new Set(values.map(({ id }) => id)).size).toBe(3)
 })
 
-test('writes the same records after a reset, and when it resumes a day later', async () => {
+fullTest('writes the same records after a reset, and when it resumes a day later', async () => {
   const target = await startTarget({ schemaRegistry: true })
   // With a time as the key, even the partitions depend on the time of loading.
   const item = '{ generate: 40, keyField: at }'

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { Lexer } from 'yaml'
 import { HeapBudget } from '../../../src/addons/seed/heap-limits.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { load } from './harness.ts'
 
 test('rejects a large seed.yaml before parsing it', async () => {
@@ -26,7 +27,7 @@ test('counts the headers of records toward the heap', () => {
   expect(recordsIn(SMALL_HEAP, 100)).toBeLessThan(20_000)
 })
 
-test('counts the values of YAML, and not its bytes', () => {
+fullTest('counts the values of YAML, and not its bytes', () => {
   const fits = (text) => new HeapBudget(SMALL_HEAP).takeYaml(new Lexer().lex(text))
   expect(fits(`a: [${'{},'.repeat(300_000)}{}]`)).toBe(false)
   expect(fits(`a: "${'{},'.repeat(1_000_000)}"`)).toBe(true)

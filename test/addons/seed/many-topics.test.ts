@@ -6,6 +6,7 @@ import { waitForTopics } from '../../../src/addons/seed/reload.ts'
 import { EMPTY_SEED } from '../../../src/addons/seed/seed.ts'
 import { describeTopicConfigs } from '../../../src/client/admin/configs.ts'
 import { produce } from '../../../src/client/producer/produce.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { sampleSize } from '../../support/sample.ts'
 import { listGroups } from '../../../src/client/admin/groups.ts'
 import { deleteTopics } from '../../../src/client/admin/topics.ts'
@@ -71,7 +72,7 @@ async function deny(target: Target, topic: string, operations: string): Promise<
   await target.apply(await load({ 'seed.yaml': JSON.stringify({ acls }) }))
 }
 
-test('300 topics take the requests of two batches', async () => {
+fullTest('300 topics take the requests of two batches', async () => {
   const target = await startTarget()
   // This creates __consumer_offsets, for which a client has to retry.
   await target.apply(await seedOf(oneRecordEach(['first'])))
@@ -122,42 +123,45 @@ function randomTopics(random: Random, prefix: string): Record<string, Topic> {
   return Object.fromEntries(entries)
 }
 
-test.each([1, 3])('resumes after kills at random requests (%i brokers)', async (brokers) => {
-  const target = await startTarget({ brokers })
-  const { client } = target
-  let kills = 0
-  const cases = sampleSize(24)
-  for (let number = 0; number < cases; number++) {
-    const random = seededRandom(number)
-    const topics = randomTopics(random, `case${number}`)
-    const names = Object.keys(topics)
-    const syncMetadata = () => target.started.nodes?.syncMetadata()
-    const seed = await seedOf(topics)
-    const apply = () => target.apply(seed, { keepsRecords: true, syncMetadata })
-    for (let run = 0; run < 3; run++) {
-      let left = randomBelow(random, 14 + 4 * brokers)
-      if (await runUntilKilled(apply, () => left-- === 0, random.float() < 0.5)) kills++
+sampledTest(2).each([1, 3])(
+  'resumes after kills at random requests (%i brokers)',
+  async (brokers) => {
+    const target = await startTarget({ brokers })
+    const { client } = target
+    let kills = 0
+    const cases = sampleSize(24)
+    for (let number = 0; number < cases; number++) {
+      const random = seededRandom(number)
+      const topics = randomTopics(random, `case${number}`)
+      const names = Object.keys(topics)
+      const syncMetadata = () => target.started.nodes?.syncMetadata()
+      const seed = await seedOf(topics)
+      const apply = () => target.apply(seed, { keepsRecords: true, syncMetadata })
+      for (let run = 0; run < 3; run++) {
+        let left = randomBelow(random, 14 + 4 * brokers)
+        if (await runUntilKilled(apply, () => left-- === 0, random.float() < 0.5)) kills++
+      }
+      await apply()
+      await syncMetadata()
+      await waitForTopics(client, names, new Set())
+      const expected = names.map((name) => topics[name]!.records.map(({ value }) => value))
+      expect(await exportValues(target, names), `case ${number}`).toEqual(expected)
+      for (const name of names) {
+        const times = (await target.records(name)).map(({ timestamp }) => timestamp)
+        expect(new Set(times)).toEqual(new Set([NOW - 1000]))
+        const keys = ['message.timestamp.type', 'retention.ms']
+        const [{ configs }] = await describeTopicConfigs(client, [name], keys)
+        expect(configs.map(({ value }) => value)).toEqual([topics[name]!.config![keys[0]], '-1'])
+      }
+      expect(await listGroups(client)).toEqual([])
+      await deleteTopics(client, names)
     }
-    await apply()
-    await syncMetadata()
-    await waitForTopics(client, names, new Set())
-    const expected = names.map((name) => topics[name]!.records.map(({ value }) => value))
-    expect(await exportValues(target, names), `case ${number}`).toEqual(expected)
-    for (const name of names) {
-      const times = (await target.records(name)).map(({ timestamp }) => timestamp)
-      expect(new Set(times)).toEqual(new Set([NOW - 1000]))
-      const keys = ['message.timestamp.type', 'retention.ms']
-      const [{ configs }] = await describeTopicConfigs(client, [name], keys)
-      expect(configs.map(({ value }) => value)).toEqual([topics[name]!.config![keys[0]], '-1'])
-    }
-    expect(await listGroups(client)).toEqual([])
-    await deleteTopics(client, names)
-  }
-  expect(kills).toBeGreaterThan(cases)
-  expect(target.warnings).toEqual([])
-})
+    expect(kills).toBeGreaterThan(cases)
+    expect(target.warnings).toEqual([])
+  },
+)
 
-test.each([
+sampledTest(2).each([
   ['write', 'Failed to produce to b-0', true],
   ['read', 'Failed to commit the offset of b-0', false],
 ])('completes the other topics if one lacks the permission %s', async (denied, error, isMarked) => {
@@ -187,7 +191,7 @@ test('warns in the order of the topics if only some may be configured', async ()
   ])
 })
 
-test('an export fails at the first topic that it may not read', async () => {
+fullTest('an export fails at the first topic that it may not read', async () => {
   const target = await startTarget({ config: AUTHORIZER }, { isExternal: true })
   const names = ['a', 'b', 'c', 'd']
   // The first topic needs more than one Fetch.
@@ -201,7 +205,7 @@ test('an export fails at the first topic that it may not read', async () => {
   expect(done).toEqual(['a', 'b'])
 })
 
-test('exports large and small topics from several brokers in their order', async () => {
+fullTest('exports large and small topics from several brokers in their order', async () => {
   const target = await startTarget({ brokers: 3 })
   const random = seededRandom(5)
   const entries = Array.from({ length: 12 }, (_, index) => {

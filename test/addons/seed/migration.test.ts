@@ -7,6 +7,7 @@ import { committedOffsets } from '../../../src/client/admin/group-offsets.ts'
 import { TopicRequests } from '../../../src/client/admin/topic-requests.ts'
 import { createTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { produce } from '../../../src/client/index.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { avro, lines, load, startTarget, text } from './harness.ts'
 
 const create = (client, name, numPartitions) =>
@@ -179,45 +180,50 @@ const history = fc.array(fc.oneof(declaration, declaration, fc.constant('write')
   maxLength: 6,
 })
 
-test('after any history, a topic matches its seed or is named, and has lost no record', async () => {
-  const target = await startTarget()
-  for (const [index, steps] of (await fc.sample(history)).entries()) {
-    const name = `t${index}`
-    const stored = async () => (await target.records(name)).map(({ value }) => text(value))
-    let before = []
-    for (const step of steps) {
-      if (step === 'write') {
-        target.client.invalidateTopic(name)
-        await writeOwn(target.client, name)
-        before = await stored()
-        continue
+fullTest(
+  'after any history, a topic matches its seed or is named, and has lost no record',
+  async () => {
+    const target = await startTarget()
+    for (const [index, steps] of (await fc.sample(history)).entries()) {
+      const name = `t${index}`
+      const stored = async () => (await target.records(name)).map(({ value }) => text(value))
+      let before = []
+      for (const step of steps) {
+        if (step === 'write') {
+          target.client.invalidateTopic(name)
+          await writeOwn(target.client, name)
+          before = await stored()
+          continue
+        }
+        const { partitions, policy, values, hasGroup } = step
+        const records = values.map((value) => ({ key: value, value }))
+        const manifest = {
+          topics: { [name]: { partitions, config: { 'cleanup.policy': policy }, records } },
+          groups: hasGroup ? { g: { offsets: { [name]: 'earliest' } } } : {},
+        }
+        const seed = await load({ 'seed.yaml': JSON.stringify(manifest) })
+        const planned = await target.apply(seed, { isDryRun: true })
+        const applied = await target.apply(seed)
+        expect(applied).toEqual(planned)
+        expect(await target.apply(seed)).toMatchObject({
+          changes: [],
+          differences: applied.differences,
+        })
+        const after = await stored()
+        expect(after).toEqual(expect.arrayContaining(before))
+        before = after
+        const [{ configs }] = await describeTopicConfigs(target.client, [name], ['cleanup.policy'])
+        const matches =
+          (await target.client.topic(name)).partitions.length === partitions &&
+          configs[0].value === policy &&
+          after
+            .filter((value) => value !== 'own')
+            .toSorted()
+            .join() === values.join()
+        expect(applied.differences.length === 0, JSON.stringify({ steps, step, after })).toBe(
+          matches,
+        )
       }
-      const { partitions, policy, values, hasGroup } = step
-      const records = values.map((value) => ({ key: value, value }))
-      const manifest = {
-        topics: { [name]: { partitions, config: { 'cleanup.policy': policy }, records } },
-        groups: hasGroup ? { g: { offsets: { [name]: 'earliest' } } } : {},
-      }
-      const seed = await load({ 'seed.yaml': JSON.stringify(manifest) })
-      const planned = await target.apply(seed, { isDryRun: true })
-      const applied = await target.apply(seed)
-      expect(applied).toEqual(planned)
-      expect(await target.apply(seed)).toMatchObject({
-        changes: [],
-        differences: applied.differences,
-      })
-      const after = await stored()
-      expect(after).toEqual(expect.arrayContaining(before))
-      before = after
-      const [{ configs }] = await describeTopicConfigs(target.client, [name], ['cleanup.policy'])
-      const matches =
-        (await target.client.topic(name)).partitions.length === partitions &&
-        configs[0].value === policy &&
-        after
-          .filter((value) => value !== 'own')
-          .toSorted()
-          .join() === values.join()
-      expect(applied.differences.length === 0, JSON.stringify({ steps, step, after })).toBe(matches)
     }
-  }
-})
+  },
+)

@@ -12,6 +12,7 @@ import { Client, produce } from '../../../src/client/index.ts'
 import { Link } from '../../../src/client/connection/link.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { exportFiles, type Files, lines, load, NOW, startTarget } from './harness.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { skipWithout } from '../../support/platform.ts'
 
 const manifest = (file: string, more = '') => `topics:\n  t:\n    records: ${file}\n${more}`
@@ -91,7 +92,7 @@ test.each([
   await expect(load({ ...files, 'a.jsonl': `{"value":${DEEP}}` })).rejects.toThrow('a.jsonl:1')
 })
 
-test.each([
+sampledTest(3).each([
   ['a.jsonl', `{"value":1,"partition":${DEEP}}`, 'more than 1000 levels'],
   ['a.jsonl', `{"value":1,"headers":${DEEP}}`, 'more than 1000 levels'],
   ['a.jsonl', `{"value":1,"valueSchema":{"version":${DEEP}}}`, 'more than 1000 levels'],

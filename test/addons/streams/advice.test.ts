@@ -12,6 +12,7 @@ import { expect, test } from 'vitest'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { Suppressed, TimeWindows } from '../../../src/addons/streams/index.ts'
 import { TransactionalProducer } from '../../../src/client/index.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { samsa } from './printed-command.ts'
 import { text } from './stage.ts'
 import { DAY_MS, HOUR_MS, timed, virtualStage } from './virtual-stage.ts'
@@ -337,7 +338,7 @@ const ADVICE = [
   },
 ]
 
-test.each(ADVICE)('the advice on $name works', async ({ cause, remedies }) => {
+sampledTest(4).each(ADVICE)('the advice on $name works', async ({ cause, remedies }) => {
   const stage = await virtualStage({ in: 1, out: 1, other: 1 })
   await cause(stage)
   const printed = stage.messages.splice(0).join('\n')

@@ -5,6 +5,7 @@ import { expect, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Serdes, StreamsBuilder, TopologyTestDriver } from '../../../src/addons/streams/index.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { topologies } from './topologies.ts'
 
@@ -230,7 +231,7 @@ test('a task reads a few records ahead, and commits between slow calls', async (
   await kafka.waitForNoLag('app', PATIENT)
 })
 
-test.each([
+sampledTest(2).each([
   ['one key', 1, () => 'a', 4],
   ['many tasks', 4, String, 4 * 4 + 3],
 ])('slow calls do not pile up before a commit: %s', async (_name, partitions, keyOf, most) => {
@@ -258,7 +259,7 @@ test.each([
   expect(taken).toHaveBeenCalledTimes(100)
 })
 
-test.each([1, 4])('slow functions in %i tasks do not delay heartbeats', async (tasks) => {
+sampledTest(2).each([1, 4])('slow functions in %i tasks do not delay heartbeats', async (tasks) => {
   const { kafka, run } = await stage({ in: tasks })
   const records = Array.from({ length: 40 }, (_, i) => ({ value: `${i}`, partition: i % tasks }))
   await kafka.produce('in', ...records)

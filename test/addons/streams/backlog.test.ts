@@ -11,7 +11,6 @@ import {
 import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { sampleOf } from '../../support/sample.ts'
 import { fullTest } from '../../support/full-test.ts'
-import { sampleAt } from '../../support/sample-at.ts'
 
 /** Without a grace period, any record that is overtaken at the end of a window is lost. */
 const WINDOWS = TimeWindows.ofSizeWithNoGrace(10)
@@ -100,7 +99,7 @@ describe.each(SAMPLED_GUARANTEES)('with %s', (processingGuarantee) => {
   })
 })
 
-test.each(sampleAt([2], ['Produce', 'TxnOffsetCommit', 'EndTxn'] as const))(
+fullTest.each(['Produce', 'TxnOffsetCommit', 'EndTxn'] as const)(
   'exactly-once counts each record once after a crash at %s',
   async (api) => {
     const { kafka, run } = await stage({ in: 4, out: 1 }, KEPT)

@@ -13,7 +13,7 @@ import { CACHE_SIZES, cachingTask, COMPARABLE, finalResults } from './cached-res
 import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 import { IS_FULL } from '../../support/sample.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 const CACHED = { stateStoreCacheMaxBytes: 1_000_000 }
 const pairs = (sent) => sent.splice(0).map(({ key, value }) => `${key}=${value}`)
@@ -286,7 +286,7 @@ test.each(SAMPLED_GUARANTEES)(
   },
 )
 
-test.each([
+sampledTest(2).each([
   [250, 1],
   [1500, 2],
 ])('a backlog that takes %i ms leaves the cache in %i commits', async (ms, commits) => {

@@ -5,7 +5,7 @@ import { StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
 import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 
 function limiting(serdes = text) {
@@ -29,7 +29,7 @@ function concatenating() {
   return builder
 }
 
-test('input waits until a failing reload of a global table succeeds', async () => {
+fullTest('input waits until a failing reload of a global table succeeds', async () => {
   const { kafka, client, run, results } = await stage({ in: 1, limits: 1, out: 1 })
   // The serde blocks the table's consumer until its next record is deleted and the fault is in place.
   let resume
@@ -98,7 +98,7 @@ describe('after a reset', () => {
     },
   )
 
-  test.each([false, true])(
+  sampledTest(2).each([false, true])(
     'a job starts again (internal topics declared: %s)',
     async (isDeclared) => {
       const { kafka, run, results } = await stage({ in: 1, out: 1 })

@@ -9,6 +9,7 @@ import {
 } from '../../../src/addons/streams/index.ts'
 import { OPERATIONS, RESOURCE_TYPES } from '../../../src/broker/controller/authorizer.ts'
 import { describeTopicConfigs } from '../../../src/client/admin/configs.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
 import { GUARANTEES, text } from './stage.ts'
 import { DAY_MS, HOUR_MS, timed, type VirtualStage, virtualStage } from './virtual-stage.ts'
@@ -71,23 +72,27 @@ test.each(Object.keys(JOBS))('%s of old events survive a restart', async (job) =
 })
 
 describe.each(['memory', 'disk'])('in %s', (place) => {
-  test.each(Object.keys(JOBS))('expired %s get tombstones, across restarts', async (job) => {
-    const stage = await virtualStage({ in: 1, other: 1, out: 1 })
-    const options = place === 'disk' ? { stateDir: scratchDirectory() } : {}
-    let time = stage.now() - DAY_MS
-    for (let run = 0; run < 4; run++) {
-      for (let key = 0; key < 20; key++) await stage.send('in', [(time += 5000)], { key: `${key}` })
-      const streams = stage.start(JOBS[job], options)
-      // The lock of a state directory takes real time.
-      await expect
-        .poll(() => stage.cluster.pass(1000).then(() => streams.state), { timeout: 100_000 })
-        .toBe('RUNNING')
-      await stage.cluster.pass(1000)
-      await stage.close()
-    }
-    // The last change has expired the entries of the record before it.
-    expect([await liveKeys(stage), stage.messages]).toEqual([2, []])
-  })
+  sampledTest(2).each(Object.keys(JOBS))(
+    'expired %s get tombstones, across restarts',
+    async (job) => {
+      const stage = await virtualStage({ in: 1, other: 1, out: 1 })
+      const options = place === 'disk' ? { stateDir: scratchDirectory() } : {}
+      let time = stage.now() - DAY_MS
+      for (let run = 0; run < 4; run++) {
+        for (let key = 0; key < 20; key++)
+          await stage.send('in', [(time += 5000)], { key: `${key}` })
+        const streams = stage.start(JOBS[job], options)
+        // The lock of a state directory takes real time.
+        await expect
+          .poll(() => stage.cluster.pass(1000).then(() => streams.state), { timeout: 100_000 })
+          .toBe('RUNNING')
+        await stage.cluster.pass(1000)
+        await stage.close()
+      }
+      // The last change has expired the entries of the record before it.
+      expect([await liveKeys(stage), stage.messages]).toEqual([2, []])
+    },
+  )
 })
 
 test.each(GUARANTEES)(

@@ -79,7 +79,7 @@ test('a recreated source topic stops a job that has counted it, until that is ac
   expect([failures.length, await values('out')]).toEqual([1, ['1', '2']])
 })
 
-test('a job continues if a reset has emptied its stores and recreated its source', async () => {
+fullTest('a job continues if a reset has emptied its stores and recreated its source', async () => {
   const { kafka, client, results, failed, count } = await counting()
   await deleteTopics(client, ['in'])
   await kafka.reset()

@@ -8,8 +8,7 @@ import { partitionOfKey } from '../../../src/client/partitioner.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { KafkaStreams, Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { startKafka } from '../../../src/testing/index.ts'
-import { sampleAt } from '../../support/sample-at.ts'
-import { SAMPLED_GUARANTEES } from './stage.ts'
+import { GUARANTEES, SAMPLED_GUARANTEES } from './stage.ts'
 import { fullTest } from '../../support/full-test.ts'
 
 const PATIENT = { timeoutMs: 300_000 }
@@ -43,7 +42,7 @@ async function valuesOf(kafka, topic, count) {
   return (await kafka.records(topic)).map(({ value }) => value)
 }
 
-test.each(SAMPLED_GUARANTEES)(
+fullTest.each(GUARANTEES)(
   "results for two partitions arrive after one moves to the other's leader (%s)",
   async (processingGuarantee) => {
     const kafka = await cluster({ brokers: 3, topics: { in: 1, out: 2 } })
@@ -175,13 +174,11 @@ test.each(SAMPLED_GUARANTEES)(
   },
 )
 
-test.each(
-  sampleAt([0, 1], [
-    'NOT_COORDINATOR',
-    'INVALID_PRODUCER_EPOCH',
-    'INVALID_PRODUCER_ID_MAPPING',
-  ] as const),
-)(
+fullTest.each([
+  'NOT_COORDINATOR',
+  'INVALID_PRODUCER_EPOCH',
+  'INVALID_PRODUCER_ID_MAPPING',
+] as const)(
   "a task resumes without new input after its punctuator's transaction fails with %s",
   async (error) => {
     const kafka = await cluster({ topics: { in: 1, out: 1 } })

@@ -126,7 +126,7 @@ test('`await using` closes the application', async () => {
   expect(streams.state).toBe('NOT_RUNNING')
 })
 
-test.each(sampleAt([0], GUARANTEES))(
+fullTest.each(GUARANTEES)(
   'a second instance takes over tasks with their state, and hands them back (%s)',
   async (processingGuarantee) => {
     const on = await cluster({ lines: 2, words: 1 })
@@ -150,26 +150,23 @@ test.each(sampleAt([0], GUARANTEES))(
   },
 )
 
-test.each(sampleAt([1], GUARANTEES))(
-  'a broker restart loses nothing (%s)',
-  async (processingGuarantee) => {
-    const dataDir = mkdtempSync(path.join(tmpdir(), 'samsa-streams-'))
-    onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }))
-    const on = await cluster({ lines: 1, words: 1 }, dataDir)
-    let again: RunningBroker | undefined
-    // These hooks run in reverse order, so the application leaves its group before the broker
-    // stops.
-    onTestFinished(() => again?.stop())
-    await run(on, wordCount(), { processingGuarantee })
-    await send(on, 'lines', [['1', 'to be']])
-    await take(on, 'words', 2)
-    await on.broker.stop()
-    const port = Number(on.bootstrapServers.split(':')[1])
-    again = await startBroker({ port, dataDir })
-    await send(on, 'lines', [['2', 'not to be']])
-    expect((await take(on, 'words', 5)).slice(2).sort()).toEqual(['be=2', 'not=1', 'to=2'])
-  },
-)
+fullTest.each(GUARANTEES)('a broker restart loses nothing (%s)', async (processingGuarantee) => {
+  const dataDir = mkdtempSync(path.join(tmpdir(), 'samsa-streams-'))
+  onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }))
+  const on = await cluster({ lines: 1, words: 1 }, dataDir)
+  let again: RunningBroker | undefined
+  // These hooks run in reverse order, so the application leaves its group before the broker
+  // stops.
+  onTestFinished(() => again?.stop())
+  await run(on, wordCount(), { processingGuarantee })
+  await send(on, 'lines', [['1', 'to be']])
+  await take(on, 'words', 2)
+  await on.broker.stop()
+  const port = Number(on.bootstrapServers.split(':')[1])
+  again = await startBroker({ port, dataDir })
+  await send(on, 'lines', [['2', 'not to be']])
+  expect((await take(on, 'words', 5)).slice(2).sort()).toEqual(['be=2', 'not=1', 'to=2'])
+})
 
 test('existing table rows are loaded before the first stream record is processed', async () => {
   const on = await cluster({ prices: 1, orders: 1, names: 3, bills: 1 })

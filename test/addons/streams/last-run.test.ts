@@ -22,6 +22,7 @@ import { Client, commitOffsets, Consumer, KafkaError } from '../../../src/client
 import { partitionOfKey } from '../../../src/client/partitioner.ts'
 import { AT_STAGE, samsa } from './printed-command.ts'
 import { topologyOf } from '../../release/shop-application.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { readManual } from '../../support/manual.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
 import { deleteGroup } from '../../../src/client/admin/groups.ts'
@@ -61,7 +62,7 @@ async function commit({ admin, pass }, topic: string, offset: number, metadata =
   await pass(tool.close())
 }
 
-test.each([
+sampledTest(3).each([
   [
     'the gap of sessions',
     windowed(SessionWindows.ofInactivityGapWithNoGrace(1000)),
@@ -272,7 +273,7 @@ test('a recreated side of a join is rejected, although the other side has offset
   expect(messages).toEqual(matching(/has no offsets for other/))
 })
 
-test.each([
+sampledTest(2).each([
   ['a stateless job', (builder) => input(builder).repartition().to('out')],
   [
     'a regrouped table',
@@ -378,7 +379,7 @@ test('the offsets that 6cc728f5 has committed, without a layout, cause no warnin
   expect(warn.mock.calls).toEqual([])
 })
 
-test.each(['classic', 'streams'] as const)(
+fullTest.each(['classic', 'streams'] as const)(
   'restarts of two instances with minimal ACLs cause no warning (%s)',
   async (groupProtocol) => {
     const stage = await virtualStage({ in: 2, out: 1 }, [
@@ -468,7 +469,7 @@ describe('a group without offsets', () => {
     const cases = [counting, regrouping, moving].flatMap((job, i) =>
       [1, 2, 3, 4].map((nth) => [i, nth, job] as const),
     )
-    test.each(cases)('of job %i before write %i', async (_, nth, job) => {
+    sampledTest(3).each(cases)('of job %i before write %i', async (_, nth, job) => {
       const { send, startMortal, start, messages, cluster } = await virtualStage({ in: 1, out: 1 })
       await send('in', ['a'])
       const options = { processingGuarantee, warn: () => undefined }
@@ -608,7 +609,7 @@ describe('an edit of two unnamed counts', () => {
   })
 })
 
-test.each([30, 100])('a changed window is found among %i stores', async (count) => {
+sampledTest(2).each([30, 100])('a changed window is found among %i stores', async (count) => {
   const job = (lastMs) => (builder) => {
     const grouped = input(builder).groupByKey()
     for (let i = 1; i <= count; i++)

@@ -10,7 +10,7 @@ import {
   TimeWindows,
   TopologyTestDriver,
 } from '../../../src/addons/streams/index.ts'
-import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
+import { GUARANTEES, PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { fullTest } from '../../support/full-test.ts'
 import { deleteTopics } from '../../../src/client/admin/topics.ts'
 
@@ -21,7 +21,7 @@ const slash = (one, other) => `${one}/${other}`
  */
 const T = Math.floor(Date.now() / 60_000) * 60_000 - 60_000
 
-test.each(SAMPLED_GUARANTEES)(
+fullTest.each(GUARANTEES)(
   'a foreign-key join finds rows in any partition, and tracks them after a restart (%s)',
   async (processingGuarantee) => {
     const { kafka, run, results } = await stage({ orders: 3, customers: 2, out: 1 })
@@ -51,28 +51,31 @@ test.each(SAMPLED_GUARANTEES)(
   },
 )
 
-test('joins two rekeyed streams with different partition counts, across a restart', async () => {
-  const { kafka, run, results } = await stage({ left: 1, right: 3, out: 1 })
-  const builder = new StreamsBuilder()
-  const byLetter = (topic) =>
-    builder.stream(topic, text).selectKey((_key, value) => value[0], Serdes.string)
-  const windows = JoinWindows.ofTimeDifferenceWithNoGrace(100)
-  byLetter('left').leftJoin(byLetter('right'), slash, windows).to('out', text)
-  const first = await run(builder)
-  await kafka.produce('left', ...['a1', 'a2', 'b1'].map((value) => ({ value, timestamp: T })))
-  await kafka.produce('right', { value: 'a3', timestamp: T })
-  await results(2)
-  await kafka.waitForNoLag('app', PATIENT)
-  await first.close()
-  await run(builder)
-  await kafka.produce(
-    'right',
-    { value: 'a4', timestamp: T + 5 },
-    { value: 'b2', timestamp: T + 101 },
-  )
-  const all = ['a=a1/a3', 'a=a1/a4', 'a=a2/a3', 'a=a2/a4', 'b=b1/null']
-  expect((await results(5)).sort()).toEqual(all)
-})
+fullTest(
+  'joins two rekeyed streams with different partition counts, across a restart',
+  async () => {
+    const { kafka, run, results } = await stage({ left: 1, right: 3, out: 1 })
+    const builder = new StreamsBuilder()
+    const byLetter = (topic) =>
+      builder.stream(topic, text).selectKey((_key, value) => value[0], Serdes.string)
+    const windows = JoinWindows.ofTimeDifferenceWithNoGrace(100)
+    byLetter('left').leftJoin(byLetter('right'), slash, windows).to('out', text)
+    const first = await run(builder)
+    await kafka.produce('left', ...['a1', 'a2', 'b1'].map((value) => ({ value, timestamp: T })))
+    await kafka.produce('right', { value: 'a3', timestamp: T })
+    await results(2)
+    await kafka.waitForNoLag('app', PATIENT)
+    await first.close()
+    await run(builder)
+    await kafka.produce(
+      'right',
+      { value: 'a4', timestamp: T + 5 },
+      { value: 'b2', timestamp: T + 101 },
+    )
+    const all = ['a=a1/a3', 'a=a1/a4', 'a=a2/a3', 'a=a2/a4', 'b=b1/null']
+    expect((await results(5)).sort()).toEqual(all)
+  },
+)
 
 test.each(SAMPLED_GUARANTEES)(
   'a window has one final result, even if a restart is followed by a late record (%s)',

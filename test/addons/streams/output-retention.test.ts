@@ -4,6 +4,7 @@ import { startKafka } from 'samsa/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { Link } from '../../../src/client/index.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { samsa } from './printed-command.ts'
 import { GUARANTEES, text } from './stage.ts'
 import { DAY_MS, timed, virtualStage } from './virtual-stage.ts'
@@ -79,7 +80,7 @@ describe('results that are older than the retention of their topic', () => {
     expect([(await stage.values('out')).length, stage.messages.length]).toEqual([2, 1])
   })
 
-  test('are still written if DescribeConfigs gets no response', async () => {
+  fullTest('are still written if DescribeConfigs gets no response', async () => {
     const kafka = await startKafka({ topics: { in: 1, out: 1 } })
     onTestFinished(() => kafka.stop())
     const builder = new streams.StreamsBuilder()

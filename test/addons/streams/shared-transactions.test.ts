@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { TransactionalProducer } from '../../../src/client/index.ts'
 import { PATIENT, impatientClock, stage, text } from './stage.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 
 const WAIT = { timeout: 100_000 }
@@ -37,18 +38,22 @@ async function formerOwner(client, task: string, state: string) {
   return producer
 }
 
-test('a task is not restored while the transaction of another task has its changes', async () => {
-  const { kafka, client, run, results } = await stage(TOPICS)
-  await (await run(concatenating(), EXACTLY_ONCE)).close()
-  const former = await formerOwner(client, 'elsewhere', 'a')
-  const warn = vi.fn()
-  const starting = run(concatenating(), { ...EXACTLY_ONCE, warn, clock: impatientClock() })
-  const isWaiting = () => warn.mock.calls.some(([message]) => message.includes('open transaction'))
-  await Promise.race([starting, vi.waitUntil(isWaiting, WAIT)])
-  await former.commit()
-  await kafka.produce('in', input('b'))
-  expect(await results(1)).toEqual(['key=ab'])
-})
+fullTest(
+  'a task is not restored while the transaction of another task has its changes',
+  async () => {
+    const { kafka, client, run, results } = await stage(TOPICS)
+    await (await run(concatenating(), EXACTLY_ONCE)).close()
+    const former = await formerOwner(client, 'elsewhere', 'a')
+    const warn = vi.fn()
+    const starting = run(concatenating(), { ...EXACTLY_ONCE, warn, clock: impatientClock() })
+    const isWaiting = () =>
+      warn.mock.calls.some(([message]) => message.includes('open transaction'))
+    await Promise.race([starting, vi.waitUntil(isWaiting, WAIT)])
+    await former.commit()
+    await kafka.produce('in', input('b'))
+    expect(await results(1)).toEqual(['key=ab'])
+  },
+)
 
 test("the group can reject a punctuator's output in the transaction of another task", async () => {
   const { kafka, run, results } = await stage(TOPICS)

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { JoinWindows, Serdes, Suppressed, TimeWindows } from '../../../src/addons/streams/index.ts'
 import { partitionOfKey, produce } from '../../../src/client/index.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { sampleOf } from '../../support/sample.ts'
 import { text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
@@ -132,7 +133,7 @@ test('stays quiet for windowed keys, which are partitioned without their window'
   expect([results.size, messages]).toEqual([KEYS.length, []])
 })
 
-test('a join continues if the copies of a row arrive one by one', async () => {
+fullTest('a join continues if the copies of a row arrive one by one', async () => {
   const { run, send, cluster, messages } = await virtualStage({ in: 3, rows: 3 })
   const streams = await run((builder) => JOINS['new key'](builder, rows(builder)))
   for (const key of KEYS.slice(0, 8)) {
@@ -169,7 +170,7 @@ describe('an aggregation', () => {
   const STOPPED = [expect.stringMatching(/aggregation.* is in in-\d and in in-\d.*repartition\(\)/)]
 
   describe.each(['one run', 'two runs', 'two instances'])('in %s', (how) => {
-    test.each([
+    sampledTest(2).each([
       ['murmur2', 'crc32'],
       ['crc32', 'murmur2'],
       ['crc32', 'crc32'],
@@ -314,34 +315,37 @@ describe('an aggregation', () => {
   })
 })
 
-describe.each([0, 5000])('dummy records as in the guide, %i ms apart,', (pauseMs) => {
-  test.each(['directly', 'after a repartition'])('close all windows %s', async (route) => {
-    const { send, run, cluster, messages, now } = await virtualStage({ in: 3 })
-    const closed: string[] = []
-    await run((builder) => {
-      const input = builder.stream('in', text)
-      const grouped =
-        route === 'directly' ? input.groupByKey() : input.groupBy((key) => `${key}!`, text)
-      grouped
-        .windowedBy(TimeWindows.ofSizeWithNoGrace(1000))
-        .count()
-        .suppress(Suppressed.untilWindowCloses())
-        .toStream()
-        .filter(({ key }) => !key.startsWith('tick-'))
-        .foreach(({ key }) => void closed.push(key))
-    })
-    for (const round of [1, 2]) {
-      const timestamp = now()
-      for (const key of KEYS) await send('in', ['x'], { key, timestamp })
-      await cluster.pass(2000)
-      for (let i = 0; i < 20 * 3; i++) {
-        await send('in', ['x'], { key: `tick-${i}` })
-        if (pauseMs > 0) await cluster.pass(pauseMs)
+describe.each(sampleOf([0, 5000], 2))('dummy records as in the guide, %i ms apart,', (pauseMs) => {
+  sampledTest(2).each(['directly', 'after a repartition'])(
+    'close all windows %s',
+    async (route) => {
+      const { send, run, cluster, messages, now } = await virtualStage({ in: 3 })
+      const closed: string[] = []
+      await run((builder) => {
+        const input = builder.stream('in', text)
+        const grouped =
+          route === 'directly' ? input.groupByKey() : input.groupBy((key) => `${key}!`, text)
+        grouped
+          .windowedBy(TimeWindows.ofSizeWithNoGrace(1000))
+          .count()
+          .suppress(Suppressed.untilWindowCloses())
+          .toStream()
+          .filter(({ key }) => !key.startsWith('tick-'))
+          .foreach(({ key }) => void closed.push(key))
+      })
+      for (const round of [1, 2]) {
+        const timestamp = now()
+        for (const key of KEYS) await send('in', ['x'], { key, timestamp })
+        await cluster.pass(2000)
+        for (let i = 0; i < 20 * 3; i++) {
+          await send('in', ['x'], { key: `tick-${i}` })
+          if (pauseMs > 0) await cluster.pass(pauseMs)
+        }
+        await cluster.pass(2000)
+        expect([closed.length, messages]).toEqual([round * KEYS.length, []])
       }
-      await cluster.pass(2000)
-      expect([closed.length, messages]).toEqual([round * KEYS.length, []])
-    }
-  })
+    },
+  )
 })
 
 test.each([undefined, 'named'])(
@@ -502,23 +506,26 @@ describe.each([
   ['keeps its keys', (stream) => stream, ['murmur2', 'crc32']],
   ['is repartitioned', (stream) => stream.repartition(), ['murmur2']],
 ])('a stream that %s and looks up a foreign-key join', (_, route, healthy) => {
-  test.each(['murmur2', 'crc32'])('of rows from %s is complete or stops', async (hash) => {
-    const { create, write, run, cluster, messages } = await setUp(hash, 'murmur2')
-    await create('events', 3)
-    let matches = 0
-    await run((builder) => {
-      const joined = builder
-        .table('in', text)
-        .join(rows(builder), String, String, { value: text.value })
-      route(builder.stream('events', text))
-        .join(joined, String)
-        .foreach(() => matches++)
-    })
-    await write('events', hash)
-    await cluster.pass(10_000)
-    if (healthy.includes(hash)) expect([matches, messages]).toEqual([KEYS.length, []])
-    else expect(messages).toEqual([expect.stringMatching(/producer of in .*stream\('in'\)/)])
-  })
+  sampledTest(2).each(['murmur2', 'crc32'])(
+    'of rows from %s is complete or stops',
+    async (hash) => {
+      const { create, write, run, cluster, messages } = await setUp(hash, 'murmur2')
+      await create('events', 3)
+      let matches = 0
+      await run((builder) => {
+        const joined = builder
+          .table('in', text)
+          .join(rows(builder), String, String, { value: text.value })
+        route(builder.stream('events', text))
+          .join(joined, String)
+          .foreach(() => matches++)
+      })
+      await write('events', hash)
+      await cluster.pass(10_000)
+      if (healthy.includes(hash)) expect([matches, messages]).toEqual([KEYS.length, []])
+      else expect(messages).toEqual([expect.stringMatching(/producer of in .*stream\('in'\)/)])
+    },
+  )
 })
 
 describe('a table', () => {
@@ -568,31 +575,36 @@ describe('a table', () => {
   })
 })
 
-test('a self-join with one repartitioned side is rejected, and its remedy is complete', async () => {
-  const { admin, pass, now, run, snapshot, messages } = await virtualStage({ in: 3 })
-  const start = now() - 86_400_000
-  const transfers = Array.from({ length: 2000 }, (_, i) =>
-    [`a${i} b${i}`, `b${i} c${i}`].map((pair, step) => {
-      const [key, value] = pair.split(' ').map((one) => Buffer.from(one))
-      return { key, value, timestamp: start + i * 10_000 + step * 1000 }
-    }),
-  )
-  await pass(produce(admin, 'in', transfers.flat()))
-  let matches = 0
-  const selfJoin = (right) => (builder) => {
-    const all = builder.stream('in', text)
-    all
-      .selectKey((_key, receiver) => receiver, text.key)
-      .join(right(all), String, JoinWindows.ofTimeDifferenceAndGrace(60_000, 5000))
-      .foreach(() => matches++)
-  }
-  const before = await snapshot()
-  await run(selfJoin((all) => all))
-  expect(messages.splice(0)).toEqual([expect.stringMatching(/read in before.*right\.repartition/)])
-  expect(await snapshot()).toEqual(before)
-  await run(selfJoin((all) => all.repartition({ keepNames: true })))
-  expect([matches, messages]).toEqual([transfers.length, []])
-})
+fullTest(
+  'a self-join with one repartitioned side is rejected, and its remedy is complete',
+  async () => {
+    const { admin, pass, now, run, snapshot, messages } = await virtualStage({ in: 3 })
+    const start = now() - 86_400_000
+    const transfers = Array.from({ length: 2000 }, (_, i) =>
+      [`a${i} b${i}`, `b${i} c${i}`].map((pair, step) => {
+        const [key, value] = pair.split(' ').map((one) => Buffer.from(one))
+        return { key, value, timestamp: start + i * 10_000 + step * 1000 }
+      }),
+    )
+    await pass(produce(admin, 'in', transfers.flat()))
+    let matches = 0
+    const selfJoin = (right) => (builder) => {
+      const all = builder.stream('in', text)
+      all
+        .selectKey((_key, receiver) => receiver, text.key)
+        .join(right(all), String, JoinWindows.ofTimeDifferenceAndGrace(60_000, 5000))
+        .foreach(() => matches++)
+    }
+    const before = await snapshot()
+    await run(selfJoin((all) => all))
+    expect(messages.splice(0)).toEqual([
+      expect.stringMatching(/read in before.*right\.repartition/),
+    ])
+    expect(await snapshot()).toEqual(before)
+    await run(selfJoin((all) => all.repartition({ keepNames: true })))
+    expect([matches, messages]).toEqual([transfers.length, []])
+  },
+)
 
 test('a join that repartition() cannot separate is complete in two applications', async () => {
   const { admin, pass, now, run, messages } = await virtualStage({ a: 3, b: 3, rows: 3, keyed: 3 })
@@ -654,7 +666,7 @@ describe('a join after a foreign-key join', () => {
     return { ...stage, matchesOf }
   }
 
-  test.each([
+  sampledTest(4).each([
     ['no topic', (builder) => [results(builder)]],
     ['a repartition topic', (builder) => [results(builder).repartition()]],
     ['two repartition topics', (builder) => [results(builder).repartition().repartition()]],
@@ -685,7 +697,7 @@ describe('a join after a foreign-key join', () => {
     expect([matches, messages]).toEqual([COUNT, []])
   })
 
-  test('is complete if a side only looks up the same table', async () => {
+  fullTest('is complete if a side only looks up the same table', async () => {
     const { matchesOf, messages } = await setUpBacklog()
     const matches = await matchesOf((builder) => {
       const table = rows(builder)
@@ -705,7 +717,7 @@ describe('a join after a foreign-key join', () => {
   })
 })
 
-test.each(Object.keys(JOINS))('both remedies complete a join by %s', async (join) => {
+sampledTest(3).each(Object.keys(JOINS))('both remedies complete a join by %s', async (join) => {
   const { joined, messages, remove, create, write } = await setUp('murmur2', 'crc32')
   expect(await joined(join)).toBeLessThan(KEYS.length)
   const [, topic] = /stream\('(\w+)'\)\.repartition\(\)/.exec(messages.pop()!)!

@@ -311,7 +311,7 @@ test.each(sampleAt([0], PROTOCOLS))(
   },
 )
 
-test.each(sampleAt([1], PROTOCOLS))(
+fullTest.each(PROTOCOLS)(
   'a standby takes over without reading the changelog (%s)',
   async (groupProtocol) => {
     const config = { 'group.streams.num.standby.replicas': '1' }

@@ -10,7 +10,8 @@ import {
 } from '../../../src/addons/streams/index.ts'
 import { DeferredTimes } from '../../../src/addons/streams/stream-time.ts'
 import { produce } from '../../../src/client/index.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 import { text } from './stage.ts'
 import { virtualStage, type VirtualStage } from './virtual-stage.ts'
 
@@ -51,7 +52,7 @@ test('the deferred times are few, and keep the first and the last', async () => 
 })
 
 describe('a record that is ahead of the clock', () => {
-  test.each([
+  sampledTest(3).each([
     ['time windows', TimeWindows.ofSizeAndGrace(MINUTE, MINUTE)],
     ['sliding windows', SlidingWindows.ofTimeDifferenceAndGrace(MINUTE, MINUTE)],
     ['sessions', SessionWindows.ofInactivityGapAndGrace(MINUTE, MINUTE)],
@@ -75,7 +76,7 @@ describe('a record that is ahead of the clock', () => {
     },
   )
 
-  test.each([false, true])(
+  sampledTest(2).each([false, true])(
     'closes windows when the clock reaches it (restart: %s)',
     async (restarts) => {
       const stage = await virtualStage({ in: 1, out: 1 })
@@ -175,11 +176,16 @@ describe('a backlog in two instances', () => {
     return { stage, define, resume, instances }
   }
 
-  test.each([
-    ['one repartition topic', (stream) => stream, {}],
-    ['two repartition topics', (stream) => stream.repartition(), {}],
-    ['at_least_once', (stream) => stream, { processingGuarantee: 'at_least_once' }],
-  ])(
+  test.each(
+    sampleAt(
+      [2],
+      [
+        ['one repartition topic', (stream) => stream, {}],
+        ['two repartition topics', (stream) => stream.repartition(), {}],
+        ['at_least_once', (stream) => stream, { processingGuarantee: 'at_least_once' }],
+      ],
+    ),
+  )(
     'loses no record, and closes its windows without more input: %s',
     async (_, between, options) => {
       const { stage, resume } = await skewed(between, options)

@@ -7,6 +7,7 @@ import { OPERATIONS, RESOURCE_TYPES } from '../../../src/broker/controller/autho
 import { Link, produce } from '../../../src/client/index.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
 import { startHarness } from '../../client/cluster-harness.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { PATIENT, stage, text } from './stage.ts'
 import { crashAtWrite, virtualStage } from './virtual-stage.ts'
 
@@ -21,24 +22,27 @@ const counting = (builder) =>
 const reading = (builder) => builder.stream('in', text).foreach(() => {})
 const SILENT = { warn: () => undefined }
 
-test.each([1, 2, 3, 4, 5])('a crash before write %i counts no record twice', async (nth) => {
-  const { send, startMortal, start, cluster, values, failures } = await virtualStage({
-    in: 1,
-    out: 1,
-  })
-  await send('in', Array(100).fill('x'))
-  const { crash } = startMortal(counting, SILENT)
-  const stop = crashAtWrite(nth, crash)
-  await cluster.pass(6000)
-  expect(stop()).toBeLessThanOrEqual(0)
-  start(counting, SILENT)
-  // The session of the crashed instance ends before its transaction would time out.
-  await cluster.pass(35_000)
-  expect(await values('out')).toEqual(Array.from({ length: 100 }, (_, i) => `${i + 1}`))
-  expect(failures).toEqual([])
-})
+sampledTest(5).each([1, 2, 3, 4, 5])(
+  'a crash before write %i counts no record twice',
+  async (nth) => {
+    const { send, startMortal, start, cluster, values, failures } = await virtualStage({
+      in: 1,
+      out: 1,
+    })
+    await send('in', Array(100).fill('x'))
+    const { crash } = startMortal(counting, SILENT)
+    const stop = crashAtWrite(nth, crash)
+    await cluster.pass(6000)
+    expect(stop()).toBeLessThanOrEqual(0)
+    start(counting, SILENT)
+    // The session of the crashed instance ends before its transaction would time out.
+    await cluster.pass(35_000)
+    expect(await values('out')).toEqual(Array.from({ length: 100 }, (_, i) => `${i + 1}`))
+    expect(failures).toEqual([])
+  },
+)
 
-test('100 partitions need no more connections or transactions than one', async () => {
+fullTest('100 partitions need no more connections or transactions than one', async () => {
   const usage = async (partitions: number) => {
     const { admin, pass, run, values, close } = await virtualStage({ in: partitions, out: 1 })
     const records = Array.from({ length: 900 }, (_, i) => ({

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { JoinWindows, keyValueStoreBuilder } from '../../../src/addons/streams/index.ts'
 import { deleteTopics } from '../../../src/client/admin/topics.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
 
@@ -44,7 +45,7 @@ const JOBS = {
   'a global table': (b) => count(stream(b, 'a').leftJoin(b.globalTable('b', text), String, String)),
 }
 
-test.each(Object.keys(JOBS).flatMap((job) => ['a', 'b'].map((topic) => [job, topic])))(
+sampledTest(3).each(Object.keys(JOBS).flatMap((job) => ['a', 'b'].map((topic) => [job, topic])))(
   'a job with %s and input only in %s',
   async (job, topic) => {
     const { send, run, close, messages } = await virtualStage({ a: 1, b: 1 })

@@ -7,7 +7,6 @@ import { issue } from '../../support/test-ca.ts'
 import { batchOf } from '../../support/batches.ts'
 import { produceDraft, produced } from '../../support/requests.ts'
 import { TlsCluster } from '../../support/tls-cluster.ts'
-import { sampleAt } from '../../support/sample-at.ts'
 import { fullTest } from '../../support/full-test.ts'
 
 const IDS = [1, 2, 3]
@@ -48,39 +47,36 @@ const WAYS = {
   },
 }
 
-test.each(sampleAt([0], Object.entries(WAYS)))(
-  'three nodes switch to a new CA by %s',
-  async (_, change) => {
-    const bench = new TlsCluster(oldFiles)
-    for (const id of IDS) await bench.running(id)
-    await bench.createTopic('t', [1, 2, 3], [2, 3, 1], [3, 1, 2])
-    const steps = [
-      ['truststore', () => BOTH],
-      ['keystore', (id) => next[id].store],
-      ['truststore', () => NEW.certificate],
-    ] as const
-    for (const [i, [store, textOf]] of steps.entries()) {
-      for (const id of IDS) {
-        await change(bench, id, store, textOf(id))
-        await writeEverywhere(bench, `step ${i} on node ${id}`)
-      }
-      await bench.restart(IDS[i])
-      await writeEverywhere(bench, `behind step ${i}`)
-    }
-    // After a full restart, nodes must load their certificates before they have a quorum.
-    for (const id of IDS) await bench.kill(id)
-    for (const id of IDS) bench.boot(id)
-    for (const id of IDS) await bench.running(id)
-    await writeEverywhere(bench, 'behind the end of all')
+fullTest.each(Object.entries(WAYS))('three nodes switch to a new CA by %s', async (_, change) => {
+  const bench = new TlsCluster(oldFiles)
+  for (const id of IDS) await bench.running(id)
+  await bench.createTopic('t', [1, 2, 3], [2, 3, 1], [3, 1, 2])
+  const steps = [
+    ['truststore', () => BOTH],
+    ['keystore', (id) => next[id].store],
+    ['truststore', () => NEW.certificate],
+  ] as const
+  for (const [i, [store, textOf]] of steps.entries()) {
     for (const id of IDS) {
-      expect(bench.shown(clientPort(id))).toBe(next[id].certificate)
-      expect(bench.shown(controllerPort(id))).toBe(next[id].certificate)
+      await change(bench, id, store, textOf(id))
+      await writeEverywhere(bench, `step ${i} on node ${id}`)
     }
-    expect(
-      bench.lines.filter((line) => /cannot connect to the node|keeps the current/.test(line)),
-    ).toEqual([])
-  },
-)
+    await bench.restart(IDS[i])
+    await writeEverywhere(bench, `behind step ${i}`)
+  }
+  // After a full restart, nodes must load their certificates before they have a quorum.
+  for (const id of IDS) await bench.kill(id)
+  for (const id of IDS) bench.boot(id)
+  for (const id of IDS) await bench.running(id)
+  await writeEverywhere(bench, 'behind the end of all')
+  for (const id of IDS) {
+    expect(bench.shown(clientPort(id))).toBe(next[id].certificate)
+    expect(bench.shown(controllerPort(id))).toBe(next[id].certificate)
+  }
+  expect(
+    bench.lines.filter((line) => /cannot connect to the node|keeps the current/.test(line)),
+  ).toEqual([])
+})
 
 test('a controller-only node accepts a new certificate and keeps it', async () => {
   const roles = [

@@ -5,6 +5,7 @@ import * as listenerSecurity from '../../../src/broker/listeners/listener-securi
 import { CLUSTER_ID } from '../../../src/simulation/cluster.ts'
 import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { produceDraft } from '../../support/requests.ts'
 
 const OTHER_ID = 'c2hvcC1kZXZlbG9wbWVudA'
@@ -104,22 +105,25 @@ test('a running broker outlives a controller with another ID', async () => {
   expect(cluster.failures).toEqual([])
 })
 
-test('the voter with the records is told to empty the new voters, which then join it', async () => {
-  let added = OTHER
-  const cluster = await ClusterHarness.start({ nodes: 1, setOf: (id) => (id > 1 ? added : []) })
-  await cluster.stop(1)
-  cluster.reconfigure(3)
-  cluster.boot(1)
-  await cluster.pass(5000)
-  for (const id of [2, 3]) cluster.boot(id)
-  await cluster.until(() => cluster.node(1)!.state === 'failed', 120_000)
-  expect(String(cluster.failures[0])).toContain('If it is new, empty its directories instead.')
-  added = []
-  for (const id of [1, 2, 3]) await cluster.kill(id)
-  for (const id of [2, 3]) cluster.replaceDisk(id)
-  for (const id of [1, 2, 3]) cluster.boot(id)
-  for (const id of [1, 2, 3]) expect((await cluster.running(id)).clusterId).toBe(CLUSTER_ID)
-})
+fullTest(
+  'the voter with the records is told to empty the new voters, which then join it',
+  async () => {
+    let added = OTHER
+    const cluster = await ClusterHarness.start({ nodes: 1, setOf: (id) => (id > 1 ? added : []) })
+    await cluster.stop(1)
+    cluster.reconfigure(3)
+    cluster.boot(1)
+    await cluster.pass(5000)
+    for (const id of [2, 3]) cluster.boot(id)
+    await cluster.until(() => cluster.node(1)!.state === 'failed', 120_000)
+    expect(String(cluster.failures[0])).toContain('If it is new, empty its directories instead.')
+    added = []
+    for (const id of [1, 2, 3]) await cluster.kill(id)
+    for (const id of [2, 3]) cluster.replaceDisk(id)
+    for (const id of [1, 2, 3]) cluster.boot(id)
+    for (const id of [1, 2, 3]) expect((await cluster.running(id)).clusterId).toBe(CLUSTER_ID)
+  },
+)
 
 test.each([
   ['is slow', [2, 1], 5000],

@@ -66,7 +66,7 @@ function controllerOf(bench: ClusterHarness): number {
   return NODES.find((id) => bench.node(id)!.parts!.quorum.raft.isLeader())!
 }
 
-test('writes resume within one second of virtual time after any node is killed', async () => {
+fullTest('writes resume within one second of virtual time after any node is killed', async () => {
   expect(Math.max(...(await pauses(1)))).toBeLessThan(1000)
 })
 

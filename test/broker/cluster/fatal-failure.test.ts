@@ -63,7 +63,7 @@ test('reports two lost directories once, and stops without waiting for the contr
   expect(await after(1000, broker.stop())).toBeUndefined()
 })
 
-test('stops itself if nobody is notified', async () => {
+fullTest('stops itself if nobody is notified', async () => {
   const { fs } = await withTwoLostDirectories()
   expect(await fs.isHeld('/a')).toBe(false)
 })

@@ -7,6 +7,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { fetched, produced, produceDraft } from '../../support/requests.ts'
 
 const [LEADER, FOLLOWER] = [2, 3]
@@ -97,7 +98,7 @@ test('a follower logs nothing about an ordinary failover', async () => {
   expect(logged()).toEqual([])
 })
 
-test("a former leader rejoins if its log diverges below the new leader's start", async () => {
+fullTest("a former leader rejoins if its log diverges below the new leader's start", async () => {
   cluster.wires.cut(LEADER, FOLLOWER)
   for (let i = 0; i < 3; i++) await write(LEADER, ['lost'], 1)
   await failOver()
@@ -110,7 +111,7 @@ test("a former leader rejoins if its log diverges below the new leader's start",
   expect(replica(LEADER).log.logStartOffset).toBe(3)
 })
 
-test('a follower learns of deleted records before it rejoins the ISR', async () => {
+fullTest('a follower learns of deleted records before it rejoins the ISR', async () => {
   await write(LEADER, ['b'])
   cluster.wires.delayMs = (from, to) => (from === LEADER && to === FOLLOWER ? 200 : 0)
   for (const offset of [1, 2]) {

@@ -80,26 +80,29 @@ fullTest('logs once that the ISR cannot shrink without a controller', async () =
   expect(logged('the ISR')).toEqual([expect.stringMatching(/cannot change the ISR of t-0/)])
 })
 
-test('a delayed AlterPartition request adds no replica that lacks acknowledged records', async () => {
-  await cluster.stop(3)
-  cluster.wires.cut(2, 3)
-  cluster.boot(3)
-  await cluster.until(() => cluster.partition('t', 1)!.isr.length === 2)
-  // The leader's request to add broker 3 is held back, and broker 3 stops fetching.
-  const spy = vi.spyOn(RemoteController.prototype, 'call')
-  onTestFinished(() => spy.mockRestore())
-  spy.mockImplementationOnce(() => cluster.wires.cut(2, 3))
-  cluster.wires.restore(2, 3)
-  await cluster.until(() => spy.mock.calls.length > 0)
-  const [kind, request, respond] = spy.mock.calls[0]!
-  const controller = spy.mock.contexts[0] as RemoteController
-  expect(kind).toBe('alterPartition')
-  await cluster.pass(31_000)
-  respond({ rejected: errors.REQUEST_TIMED_OUT })
-  await write(0)
-  await cluster.until(() => replica(2).highWatermark === 1)
-  controller.call(kind, request, () => undefined)
-  await cluster.pass(100)
-  expect(replica(3).log.logEndOffset).toBe(0)
-  expect(cluster.partition('t')!.isr).toEqual([2])
-})
+fullTest(
+  'a delayed AlterPartition request adds no replica that lacks acknowledged records',
+  async () => {
+    await cluster.stop(3)
+    cluster.wires.cut(2, 3)
+    cluster.boot(3)
+    await cluster.until(() => cluster.partition('t', 1)!.isr.length === 2)
+    // The leader's request to add broker 3 is held back, and broker 3 stops fetching.
+    const spy = vi.spyOn(RemoteController.prototype, 'call')
+    onTestFinished(() => spy.mockRestore())
+    spy.mockImplementationOnce(() => cluster.wires.cut(2, 3))
+    cluster.wires.restore(2, 3)
+    await cluster.until(() => spy.mock.calls.length > 0)
+    const [kind, request, respond] = spy.mock.calls[0]!
+    const controller = spy.mock.contexts[0] as RemoteController
+    expect(kind).toBe('alterPartition')
+    await cluster.pass(31_000)
+    respond({ rejected: errors.REQUEST_TIMED_OUT })
+    await write(0)
+    await cluster.until(() => replica(2).highWatermark === 1)
+    controller.call(kind, request, () => undefined)
+    await cluster.pass(100)
+    expect(replica(3).log.logEndOffset).toBe(0)
+    expect(cluster.partition('t')!.isr).toEqual([2])
+  },
+)

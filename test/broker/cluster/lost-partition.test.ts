@@ -4,7 +4,9 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { copyFolder, deleteFolder, replaceFolder } from '../../support/folders.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { produceDraft } from '../../support/requests.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const NODES = [1, 2, 3]
 
@@ -31,25 +33,33 @@ const valuesOf = (cluster: ClusterHarness, ids: number[]) =>
 
 const cases = [true, false].flatMap((withAll) => NODES.map((lost) => ({ withAll, lost })))
 
-test.each(cases)('the replica copies the records before it leads: %j', async (given) => {
+sampledTest(3).each(cases)('the replica copies the records before it leads: %j', async (given) => {
   const cluster = await stoppedCluster(['min.insync.replicas=2'], given.withAll)
   deleteFolder(cluster.disk(given.lost)!, '/data/t-0')
   await start(cluster)
   expect(valuesOf(cluster, NODES)).toEqual(['one', 'one', 'one'])
 })
 
-test.each(cases)('the others keep their records with min.insync.replicas=1: %j', async (given) => {
-  const cluster = await stoppedCluster([], given.withAll)
-  deleteFolder(cluster.disk(given.lost)!, '/data/t-0')
-  await start(cluster)
-  const others = NODES.filter((id) => id !== given.lost)
-  expect(valuesOf(cluster, others)).toEqual(['one', 'one'])
-})
+sampledTest(6).each(cases)(
+  'the others keep their records with min.insync.replicas=1: %j',
+  async (given) => {
+    const cluster = await stoppedCluster([], given.withAll)
+    deleteFolder(cluster.disk(given.lost)!, '/data/t-0')
+    await start(cluster)
+    const others = NODES.filter((id) => id !== given.lost)
+    expect(valuesOf(cluster, others)).toEqual(['one', 'one'])
+  },
+)
 
-test.each([
-  ['a copy', 'one'],
-  ['an empty directory', ''],
-])('the last in-sync replica stays offline until it gets %s', async (_, values) => {
+test.each(
+  sampleAt(
+    [1],
+    [
+      ['a copy', 'one'],
+      ['an empty directory', ''],
+    ],
+  ),
+)('the last in-sync replica stays offline until it gets %s', async (_, values) => {
   const cluster = await stoppedCluster([], false)
   deleteFolder(cluster.disk(3)!, '/data/t-0')
   await start(cluster)

@@ -101,39 +101,42 @@ test('new nodes agree on a cluster ID', async () => {
   expect(bench.failures).toEqual([])
 })
 
-test('two empty nodes wait for the node with the metadata, and later survive losing it', async () => {
-  const bench = await ClusterHarness.start({ nodes: 1, findsClusterId: true })
-  const { clusterId } = bench.node(1)!.broker!
-  expect(await create(bench, 1, 'old', 1)).toBe(0)
-  await bench.stop(1)
-  bench.reconfigure(3)
-  bench.boot(2)
-  bench.boot(3)
-  await expect(bench.until(() => bench.node(3)!.broker !== undefined, 10_000)).rejects.toThrow(
-    'Timed out after',
-  )
-  await bench.kill(3)
-  bench.boot(1)
-  await bench.running(1)
-  await bench.running(2)
-  await bench.stop(1)
-  await bench.stop(2)
-  // Node 2 now has all the metadata, and node 3 has none.
-  bench.boot(3)
-  await expect(bench.until(() => bench.node(3)!.broker !== undefined, 10_000)).rejects.toThrow(
-    'Timed out after',
-  )
-  bench.boot(2)
-  await bench.running(2)
-  await bench.running(3)
-  for (const id of [2, 3]) {
-    expect(bench.node(id)!.broker!.clusterId).toBe(clusterId)
-    expect(topicsOf(bench, id)).toEqual(['old'])
-  }
-  expect(await create(bench, 3, 'new', 2)).toBe(0)
-  expect(bench.failures).toEqual([])
-  expect(bench.lines.filter((line) => line.includes(' ERROR '))).toEqual([])
-})
+fullTest(
+  'two empty nodes wait for the node with the metadata, and later survive losing it',
+  async () => {
+    const bench = await ClusterHarness.start({ nodes: 1, findsClusterId: true })
+    const { clusterId } = bench.node(1)!.broker!
+    expect(await create(bench, 1, 'old', 1)).toBe(0)
+    await bench.stop(1)
+    bench.reconfigure(3)
+    bench.boot(2)
+    bench.boot(3)
+    await expect(bench.until(() => bench.node(3)!.broker !== undefined, 10_000)).rejects.toThrow(
+      'Timed out after',
+    )
+    await bench.kill(3)
+    bench.boot(1)
+    await bench.running(1)
+    await bench.running(2)
+    await bench.stop(1)
+    await bench.stop(2)
+    // Node 2 now has all the metadata, and node 3 has none.
+    bench.boot(3)
+    await expect(bench.until(() => bench.node(3)!.broker !== undefined, 10_000)).rejects.toThrow(
+      'Timed out after',
+    )
+    bench.boot(2)
+    await bench.running(2)
+    await bench.running(3)
+    for (const id of [2, 3]) {
+      expect(bench.node(id)!.broker!.clusterId).toBe(clusterId)
+      expect(topicsOf(bench, id)).toEqual(['old'])
+    }
+    expect(await create(bench, 3, 'new', 2)).toBe(0)
+    expect(bench.failures).toEqual([])
+    expect(bench.lines.filter((line) => line.includes(' ERROR '))).toEqual([])
+  },
+)
 
 fullTest('a controller-only node keeps its snapshots while it waits for a quorum', async () => {
   const bench = await ClusterHarness.start({

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { copyFolder, replaceFolder } from '../../support/folders.ts'
 import { append, read } from '../../support/requests.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 const NODES = [1, 2, 3]
 const SESSION_MS = 9000
@@ -57,7 +58,7 @@ test('a copy of a cleanly stopped broker does not replace the running original',
   expect(cluster.node(2)!.state).toBe('running')
 })
 
-describe.each([1, 2, 3])('%i controllers that have lost their metadata', (voters) => {
+describe.each(sampleOf([1, 2, 3], 3))('%i controllers that have lost their metadata', (voters) => {
   const controllers = NODES.slice(0, voters)
   const broker = voters + 1
 

@@ -134,7 +134,7 @@ async function createDeadLetterTopic(bench, replicas, topicConfigs = {}) {
   await bench.pass(1000)
 }
 
-test('dead letters are sent to the leader of the dead-letter topic', async () => {
+fullTest('dead letters are sent to the leader of the dead-letter topic', async () => {
   const { bench, acknowledge } = await setUp()
   await createDeadLetterTopic(bench, [3])
   await acknowledge(accept, reject)

@@ -56,7 +56,7 @@ async function moveMs(bench, throttled) {
 
 test.each(
   sampleAt(
-    [0, 3, 4],
+    [4],
     [
       ['leader', '0:1', true],
       ['leader', '*', true],

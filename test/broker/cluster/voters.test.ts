@@ -1,6 +1,7 @@
 // Tests dynamic voter changes (KIP-853) with complete brokers in one process.
 import { expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { directoryId, VotingCluster } from '../../support/voting-cluster.ts'
 
 const DONE = { errorCode: errors.NONE, errorMessage: null }
@@ -146,26 +147,35 @@ test('a controller with a new disk removes its old voter entry and rejoins', asy
   expect(voting.cluster.failures).toEqual([])
 })
 
-test('a controller with a new disk survives a crash at any point of its first start', async () => {
-  const voting = new VotingCluster(3, ['controller.quorum.auto.join.enable=true'])
-  const { cluster } = voting
-  await voting.boot(1, 2, 3)
-  const { metadata } = cluster.node(voting.leader)!.parts!
-  const topic = { name: 't', numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }
-  const request = { topics: [topic], timeoutMs: 1000, validateOnly: false }
-  metadata.call('createTopics', request, () => undefined)
-  await voting.until(() => cluster.metadata?.topicsByName.has('t') === true)
-  const lost = [1, 2, 3].find((id) => id !== voting.leader)!
-  cluster.killNow(lost)
-  cluster.replaceDisk(lost)
-  for (let ms = 0; ms < 100; ms += 5) {
-    cluster.boot(lost)
-    await cluster.pass(ms)
+fullTest(
+  'a controller with a new disk survives a crash at any point of its first start',
+  async () => {
+    const voting = new VotingCluster(3, ['controller.quorum.auto.join.enable=true'])
+    const { cluster } = voting
+    await voting.boot(1, 2, 3)
+    const { metadata } = cluster.node(voting.leader)!.parts!
+    const topic = {
+      name: 't',
+      numPartitions: 1,
+      replicationFactor: 3,
+      assignments: [],
+      configs: [],
+    }
+    const request = { topics: [topic], timeoutMs: 1000, validateOnly: false }
+    metadata.call('createTopics', request, () => undefined)
+    await voting.until(() => cluster.metadata?.topicsByName.has('t') === true)
+    const lost = [1, 2, 3].find((id) => id !== voting.leader)!
     cluster.killNow(lost)
-  }
-  await voting.boot(lost)
-  expect(cluster.failures).toEqual([])
-})
+    cluster.replaceDisk(lost)
+    for (let ms = 0; ms < 100; ms += 5) {
+      cluster.boot(lost)
+      await cluster.pass(ms)
+      cluster.killNow(lost)
+    }
+    await voting.boot(lost)
+    expect(cluster.failures).toEqual([])
+  },
+)
 
 test('a static quorum upgrades to a dynamic quorum and stays dynamic after a restart', async () => {
   const voting = new VotingCluster(3, [], true)

@@ -5,6 +5,7 @@ import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { AlterConfigs } from '../../../protocol/api/33-alter-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { issue } from '../../support/test-ca.ts'
 import { TlsCluster } from '../../support/tls-cluster.ts'
 
@@ -92,7 +93,7 @@ describe('a broker without an authorizer, whose controller has one,', () => {
 
 describe('AlterConfigs', () => {
   const hosts = ['localhost']
-  test.each([
+  sampledTest(3).each([
     [
       'does not exist',
       '',
@@ -174,7 +175,7 @@ describe('AlterConfigs', () => {
     expect(bench.shown(PORT)).toBe(OWN.certificate)
   })
 
-  test.each([
+  sampledTest(3).each([
     ['the same name in different case', ours({}, 'NODE'), []],
     ['one more host', ours({ hosts: ['localhost', 'more', '127.0.0.1'] }), []],
     ['an intermediate CA', ours({ by: ours({ isAuthority: true }, 'between') }), []],

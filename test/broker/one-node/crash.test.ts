@@ -7,7 +7,6 @@ import { CrashModel } from '../../support/crash-model.ts'
 import { append, createTopic, deleteTopic, read } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { fullTest } from '../../support/full-test.ts'
-import { sampleAt } from '../../support/sample-at.ts'
 
 const SEEDS = seedsOf(1, 5)
 const ROUNDS = 20
@@ -46,7 +45,7 @@ test('a power failure keeps acknowledged topics and leaves usable logs', async (
   expect(read(link, 'letters').at(-1)).toBe('c')
 })
 
-test.each(sampleAt([2], ['written', 'synced', 'torn'] as const))(
+fullTest.each(['written', 'synced', 'torn'] as const)(
   'a deleted topic leaves no files wherever the process dies (%s bytes survive)',
   async (survival) => {
     let died = true

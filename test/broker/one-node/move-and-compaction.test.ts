@@ -89,7 +89,7 @@ function valuesOf(bench, key) {
 
 const directoryOf = (bench) => bench.parts.partitions.get('t', 0).log.directory
 
-test('a key that is deleted during the move stays deleted', async () => {
+fullTest('a key that is deleted during the move stays deleted', async () => {
   const bench = await start()
   write(bench, 'deleted', 'old')
   startSlowMove(bench)

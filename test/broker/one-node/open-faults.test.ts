@@ -5,6 +5,7 @@ import { errorName } from '../../../protocol/errors.ts'
 import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { batchOf } from '../../support/batches.ts'
 import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { append, createTopic, produceDraft, produced, readAll } from '../../support/requests.ts'
 import { sampleOf } from '../../support/sample.ts'
 
@@ -41,7 +42,7 @@ describe.each(['stop', 'crash'] as const)('after each %s', (ending) => {
     }
   }
 
-  test.each([
+  sampledTest(2).each([
     ['is missing', () => undefined],
     ['is empty', () => Buffer.alloc(0)],
     ['lost its last batch', (bytes) => bytes.subarray(0, bytes.length / 2)],

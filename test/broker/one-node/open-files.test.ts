@@ -5,6 +5,7 @@ import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { valuesIn } from '../../support/batches.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic, fetchDraft, read } from '../../support/requests.ts'
 import {
@@ -88,7 +89,7 @@ function stalledFetch() {
   return { link, resume }
 }
 
-test.each([
+sampledTest(2).each([
   ['without a session', {}],
   ['that opens a session', { sessionEpoch: 0 }],
   ['that waits for more bytes', { minBytes: 1 << 24, maxWaitMs: 500 }],
@@ -115,7 +116,7 @@ test('a ShareFetch returns the records of every partition', () => {
   expect(values.toSorted()).toEqual(VALUES.toSorted())
 })
 
-test('clients that stop reading delay neither other clients nor appends', () => {
+fullTest('clients that stop reading delay neither other clients nor appends', () => {
   const stalled = Array.from({ length: 2 * MAX_FILES }, stalledFetch)
   const link = harness.link()
   expect(valuesOf(fetchAll(link).response)).toEqual(VALUES)

@@ -33,6 +33,7 @@ import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic
 import { errors } from '../../../protocol/errors.ts'
 import { AclHarness } from '../../support/acl-harness.ts'
 import { batchOf } from '../../support/batches.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { append, createTopic, fetchDraft, produceDraft } from '../../support/requests.ts'
 
 const TOPIC = errors.TOPIC_AUTHORIZATION_FAILED
@@ -124,7 +125,7 @@ const needs = (api, version, request, ...steps) => ({
 })
 
 /** Each request with its expected errors, in order, and the permission that resolves each error. */
-test.each([
+sampledTest(3).each([
   needs(Produce, 9, produceDraft('t', batchOf(['v'])), [TOPIC, write]),
   needs(
     Produce,

@@ -20,6 +20,7 @@ import { versionsOf } from '../handlers/group-harness.ts'
 import { randomValue } from '../../protocol/random-value.ts'
 import { batchOf } from '../../support/batches.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, readAll } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
@@ -211,7 +212,7 @@ class Trial {
   }
 }
 
-test.each(handlers)('$api.name survives random requests', async (handler) => {
+sampledTest(4).each(handlers)('$api.name survives random requests', async (handler) => {
   const trial = await Trial.start(handler.api.key + 1)
   for (const version of versionsOf(handler)) {
     for (let round = 0; round < ROUNDS; round++) trial.play(handler, version)

@@ -11,6 +11,7 @@ import { Client, GroupMember } from '../../../src/client/index.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 async function joinAndDisconnect(port: number) {
   const bootstrap = [{ host: '127.0.0.1', port }]
@@ -43,7 +44,7 @@ test('a stopped broker can be garbage-collected', async () => {
   await expect.poll(collected, { timeout: 20_000 }).toEqual([true, true, true, true])
 })
 
-test.each([{}, { brokers: 3 }, { schemaRegistry: true, mqtt: true }])(
+sampledTest(3).each([{}, { brokers: 3 }, { schemaRegistry: true, mqtt: true }])(
   'a stopped fixture with %j has no timer',
   async (options) => {
     const timers = new Map<object, string>()

@@ -87,7 +87,7 @@ test.each(sampleAt([2], COMPRESSING))(
   },
 )
 
-test.each(sampleAt([0], COMPRESSING))(
+fullTest.each(COMPRESSING)(
   'rejects a batch that exceeds the decompressed size limit (codec %i)',
   (codec) => {
     const { errorCode, errorMessage } = send(large(25, { codec }))
@@ -114,7 +114,7 @@ test("validates a large batch against the topic's settings", () => {
   expect(send(damaged).errorCode).toBe(errors.CORRUPT_MESSAGE)
 })
 
-test('accepts a large transactional batch after validating it', () => {
+fullTest('accepts a large transactional batch after validating it', () => {
   const producer = new TxnProducer(link, 'payments')
   producer.findCoordinator()
   producer.init(60_000)
@@ -161,7 +161,7 @@ test('batches that exceed the budget only together pause, and keep their order',
   expect(produced(later.response).baseOffset).toBe(93)
 })
 
-test('rejects a batch whose topic is deleted during its validation', () => {
+fullTest('rejects a batch whose topic is deleted during its validation', () => {
   const admin = bench.link()
   const sent = link.send(Produce, 9, produceDraft('large', large(20, { codec: 3 })))
   bench.clock.runTick()
@@ -207,7 +207,7 @@ test.each([
   expect(produced(sent.response).baseOffset).toBe(0)
 })
 
-test.each(sampleAt([0], ['large', 'new']))(
+fullTest.each(['large', 'new'])(
   'does not append a large batch to a topic that is created during the pause (%s)',
   (name) => {
     const admin = bench.link()
@@ -246,21 +246,24 @@ function fillPausedBytes(room = 1): () => number {
   return () => partitions.pausedProduceBytes - filled
 }
 
-test.each([0, 1])('a disconnected request with acks=%i counts toward the memory limit', (acks) => {
-  const held = fillPausedBytes()
-  const gone = bench.link()
-  const records = large(20, { codec: 3 })
-  gone.send(Produce, 9, repeated(records, 1, acks))
-  bench.clock.runTick()
-  vi.spyOn(bench.clock, 'settle').mockImplementationOnce(() => undefined)
-  gone.close()
-  const sent = [records, batchOf(['a'])].map((each) => link.send(Produce, 9, repeated(each, 1)))
-  bench.settle()
-  expect(produced(sent[0]!.response).errorCode).toBe(errors.REQUEST_TIMED_OUT)
-  expect(produced(sent[1]!.response).baseOffset).toBe(0)
-  expect(send(records).baseOffset).toBe(21)
-  expect(held()).toBe(0)
-})
+fullTest.each([0, 1])(
+  'a disconnected request with acks=%i counts toward the memory limit',
+  (acks) => {
+    const held = fillPausedBytes()
+    const gone = bench.link()
+    const records = large(20, { codec: 3 })
+    gone.send(Produce, 9, repeated(records, 1, acks))
+    bench.clock.runTick()
+    vi.spyOn(bench.clock, 'settle').mockImplementationOnce(() => undefined)
+    gone.close()
+    const sent = [records, batchOf(['a'])].map((each) => link.send(Produce, 9, repeated(each, 1)))
+    bench.settle()
+    expect(produced(sent[0]!.response).errorCode).toBe(errors.REQUEST_TIMED_OUT)
+    expect(produced(sent[1]!.response).baseOffset).toBe(0)
+    expect(send(records).baseOffset).toBe(21)
+    expect(held()).toBe(0)
+  },
+)
 
 test.each([100, MB])('does not re-encode %i bytes once the memory limit is reached', (size) => {
   createTopic(link, 'plain', { configs: { 'compression.type': 'uncompressed' } })
@@ -273,7 +276,7 @@ test.each([100, MB])('does not re-encode %i bytes once the memory limit is reach
   expect(held()).toBe(0)
 })
 
-test('stops a timestamp lookup when its client disconnects', () => {
+fullTest('stops a timestamp lookup when its client disconnects', () => {
   const value = Buffer.alloc(MB)
   const records = Array.from({ length: 20 }, (_, i) => ({
     timestamp: START_TIME + i,

@@ -7,9 +7,10 @@ import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { batchOf } from '../../support/batches.ts'
 import { records } from '../../storage/log/log-kit.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { produced, produceDraft, readAll } from '../../support/requests.ts'
 
-test('followers delete the segments of records that were deleted on the leader', async () => {
+fullTest('followers delete the segments of records that were deleted on the leader', async () => {
   const set = ['log.roll.ms=1000', 'log.retention.check.interval.ms=1000', 'log.retention.ms=-1']
   const bench = await ClusterHarness.start({ set })
   await bench.createTopic('t', [1, 2, 3])
@@ -71,30 +72,35 @@ test('a truncated follower fetches again immediately, even if the leader is othe
   expect(bench.failures).toEqual([])
 })
 
-test('a follower that lost a middle segment in a power loss refetches the missing records', async () => {
-  let syncMs = 0
-  const bench = await ClusterHarness.start({
-    set: ['log.roll.ms=1000', 'log.retention.ms=-1'],
-    syncMs: (id) => (id === 3 ? syncMs : 0),
-  })
-  await bench.createTopic('t', [1, 2, 3])
-  syncMs = 60_000
-  for (let i = 0; i < 4; i++) {
-    const at = bench.clock.monotonic() + 2000
-    await bench.until(() => bench.clock.monotonic() > at)
-    const batch = records(1, { timestamp: bench.clock.now() })
-    const sent = bench.link(1).send(Produce, 9, produceDraft('t', batch, { acks: -1 }))
-    await bench.until(() => sent.response !== undefined)
-    expect(produced(sent.response).errorCode).toBe(0)
-  }
-  await bench.kill(3, (path) => (path.endsWith('/00000000000000000001.log') ? 'synced' : 'written'))
-  expect(bench.valuesOnDisk(3, 't-0')).toHaveLength(3)
-  syncMs = 0
-  bench.boot(3)
-  await bench.running(3)
-  await bench.until(() => bench.valuesOnDisk(3, 't-0').length === 4)
-  expect(bench.valuesOnDisk(3, 't-0')).toEqual(bench.valuesOnDisk(1, 't-0'))
-})
+fullTest(
+  'a follower that lost a middle segment in a power loss refetches the missing records',
+  async () => {
+    let syncMs = 0
+    const bench = await ClusterHarness.start({
+      set: ['log.roll.ms=1000', 'log.retention.ms=-1'],
+      syncMs: (id) => (id === 3 ? syncMs : 0),
+    })
+    await bench.createTopic('t', [1, 2, 3])
+    syncMs = 60_000
+    for (let i = 0; i < 4; i++) {
+      const at = bench.clock.monotonic() + 2000
+      await bench.until(() => bench.clock.monotonic() > at)
+      const batch = records(1, { timestamp: bench.clock.now() })
+      const sent = bench.link(1).send(Produce, 9, produceDraft('t', batch, { acks: -1 }))
+      await bench.until(() => sent.response !== undefined)
+      expect(produced(sent.response).errorCode).toBe(0)
+    }
+    await bench.kill(3, (path) =>
+      path.endsWith('/00000000000000000001.log') ? 'synced' : 'written',
+    )
+    expect(bench.valuesOnDisk(3, 't-0')).toHaveLength(3)
+    syncMs = 0
+    bench.boot(3)
+    await bench.running(3)
+    await bench.until(() => bench.valuesOnDisk(3, 't-0').length === 4)
+    expect(bench.valuesOnDisk(3, 't-0')).toEqual(bench.valuesOnDisk(1, 't-0'))
+  },
+)
 
 // The network overwrites a chunk once it is delivered. A response of several chunks is assembled in
 // a pooled buffer, which the next such response overwrites.

@@ -238,7 +238,7 @@ test('startup, first writes, deletion and shutdown are spread over several ticks
   expect(place.notes).toEqual([])
 })
 
-test('partitions of a large topic are opened and closed in time slices', () => {
+fullTest('partitions of a large topic are opened and closed in time slices', () => {
   const place = new Place()
   const { partitions } = place
   place.lookMs = 0.5

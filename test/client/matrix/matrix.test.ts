@@ -16,7 +16,7 @@ beforeAll(
   120_000,
 )
 
-test.each(sampleAt([0, 4], Object.keys(DISTURBANCES)))(
+test.each(sampleAt([4], Object.keys(DISTURBANCES)))(
   'every user of the client handles: %s',
   async (name) => {
     vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined)

@@ -128,7 +128,7 @@ fullTest(
   },
 )
 
-const SEEDS = Array.from({ length: sampleSize(60, 3) }, (_, seed) => seed)
+const SEEDS = Array.from({ length: sampleSize(60, 1) }, (_, seed) => seed)
 
 test.each(SEEDS)('counts no delivery for the wrong group (seed %d)', async (seed) => {
   const random = seededRandom(seed)

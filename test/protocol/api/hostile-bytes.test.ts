@@ -17,7 +17,7 @@ const random = seededRandom(4)
 const READERS = [once(compileReader), once(interpretReader)]
 const EXTREMES = ['7fffffff', 'ffffffff', '80000000', 'ffffffff0f', 'ffffffff07', '8080808080']
 
-describe.each(messages.map((of) => [of.name, of] as const))('%s', (_name, of) => {
+describe.each(sampleOf(messages, 3).map((of) => [of.name, of] as const))('%s', (_name, of) => {
   test('rejects truncated input, and handles oversized and random bytes safely', () => {
     for (const version of new Set([of.versions.min, of.versions.max])) {
       const sample = smallSample(of, version)

@@ -9,13 +9,14 @@ import { messageEntries } from '../../../protocol/tables.ts'
 import { Reader } from '../../../protocol/wire/reader.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
 import { randomValue } from '../random-value.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { sampleOf, sampleSize } from '../../support/sample.ts'
 
 const messages = messageEntries().map(({ message }) => message)
 const random = seededRandom(20)
 const VALUES = sampleSize(10, 1)
 
-test.each(messages.map((message) => [message.name, message] as const))(
+sampledTest(3).each(messages.map((message) => [message.name, message] as const))(
   '%s: round-trips random values, and omitting defaults does not change the bytes',
   (_name, message) => {
     for (let version = message.versions.min; version <= message.versions.max; version++) {

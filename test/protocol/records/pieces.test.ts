@@ -73,7 +73,7 @@ describe('chunked decompression', () => {
     },
   )
 
-  test.each(sampleAt([2], COMPRESSING))(
+  fullTest.each(COMPRESSING)(
     'decompresses 24 MB in a few MB of memory and stops at the limit (codec %i)',
     (codec) => {
       const text = Buffer.alloc(24 * MB, 'some text, ')
@@ -242,7 +242,7 @@ describe('chunked batch rewriting', () => {
     return { batch, count }
   }
 
-  test.each(sampleAt([0, 3], [0, 1, 2, 3, 4]))(
+  test.each(sampleAt([3], [0, 1, 2, 3, 4]))(
     'keeps exactly the retained records (target codec %i)',
     (to) => {
       for (const [codec, isDense] of [

@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
+import { fullTest } from '../../support/full-test.ts'
 import { samsaProcess, scratchDirectory } from '../../support/samsa-process.ts'
 
 const suite = path.join(import.meta.dirname, 'suite')
@@ -16,7 +17,7 @@ async function runBilling(...flags: string[]) {
   return { exitCode, report, rounds }
 }
 
-test('the topics in samsa-accepted.json do not fail a basic chaos run', async () => {
+fullTest('the topics in samsa-accepted.json do not fail a basic chaos run', async () => {
   const flags = '--chaos-basic --may-hold orders:malformed --may-repeat invoices --spare-group t*'
   const event = { group: 'billing', isCommitted: true, rejected: { records: 1, key: '7' } }
   expect(await runBilling(...flags.split(' '))).toMatchObject({

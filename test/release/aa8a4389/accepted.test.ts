@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
+import { fullTest } from '../../support/full-test.ts'
 import { samsaProcess, scratchDirectory } from '../../support/samsa-process.ts'
 
 const suite = path.join(import.meta.dirname, 'suite')
@@ -33,7 +34,7 @@ test('a test in samsa-accepted.json does not fail a quick chaos run', async () =
   })
 })
 
-test('the same test fails the run if it is not accepted', async () => {
+fullTest('the same test fails the run if it is not accepted', async () => {
   const file = path.join(scratchDirectory(), 'accepted.json')
   writeFileSync(file, '{ "accepted": [] }')
   expect(await runSuite('--chaos-only', 'lost-ack', '--accept-file', file)).toMatchObject({

@@ -12,7 +12,7 @@ import { batchesIn, collect, NOW } from '../log/log-kit.ts'
 import { bases, CleanerKit, codecs, lines, recordsOf, wrongs } from './cleaner-kit.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { sampleOf, SHORT_STRIDE } from '../../support/sample.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 /**
  * Writes keys a, b and c, and then a and b again, one record per segment. Cleaning leaves offsets
@@ -77,7 +77,7 @@ describe('reads', () => {
     expect(lines(kit.log)[0]).toBe('1-1 1:a=2')
   })
 
-  test('a slice never reads another file, at any step of a swap or of its rollback', () => {
+  fullTest('a slice never reads another file, at any step of a swap or of its rollback', () => {
     // Each round fails a later operation, until the cleaning ends before it.
     for (let failAt = 0, hasFailed = true; hasFailed; failAt++) {
       const kit = new CleanerKit()
@@ -161,7 +161,7 @@ describe('a log that changes during cleaning', () => {
     ])
   })
 
-  test.each([
+  sampledTest(3).each([
     ['truncated', (kit: CleanerKit) => kit.log.truncateTo(3)],
     ['emptied', (kit: CleanerKit) => kit.log.truncateFullyAndStartAt(100)],
     ['cut at its start', (kit: CleanerKit) => kit.log.deleteRecordsBefore(4)],

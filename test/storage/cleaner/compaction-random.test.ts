@@ -137,20 +137,23 @@ class Run {
   }
 }
 
-test.each(seedsOf(1, RUNS))(`seed %i: ${STEPS} random operations agree with the model`, (seed) => {
-  const run = new Run(seed)
-  const steps: string[] = []
-  try {
-    while (steps.length < STEPS) {
-      steps.push('…')
-      steps[steps.length - 1] = run.step()
-      expect(lines(run.kit.log)).toEqual(run.model.lines(NOW))
-      expect(run.kit.log.logEndOffset).toBe(run.model.end)
+test.each(seedsOf(1, RUNS, 3))(
+  `seed %i: ${STEPS} random operations agree with the model`,
+  (seed) => {
+    const run = new Run(seed)
+    const steps: string[] = []
+    try {
+      while (steps.length < STEPS) {
+        steps.push('…')
+        steps[steps.length - 1] = run.step()
+        expect(lines(run.kit.log)).toEqual(run.model.lines(NOW))
+        expect(run.kit.log.logEndOffset).toBe(run.model.end)
+      }
+    } catch (error) {
+      const last = steps.slice(-12).join(', ')
+      throw new Error(`seed ${seed}, step ${steps.length} (${last}): ${String(error)}`, {
+        cause: error,
+      })
     }
-  } catch (error) {
-    const last = steps.slice(-12).join(', ')
-    throw new Error(`seed ${seed}, step ${steps.length} (${last}): ${String(error)}`, {
-      cause: error,
-    })
-  }
-})
+  },
+)

@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { skipWithout, skipWithoutPrograms } from '../../support/platform.ts'
 import { ended, sourceProgram } from '../../support/source-process.ts'
 
@@ -105,7 +106,7 @@ function start(kind: Kind) {
   return { claim, release: () => claim(''), kill: () => (child.kill('SIGKILL'), ended(child)) }
 }
 
-test.for(PAIRS)('%s, then %s', async ([firstKind, secondKind, whileAlive, afterKill]) => {
+sampledTest(5).for(PAIRS)('%s, then %s', async ([firstKind, secondKind, whileAlive, afterKill]) => {
   const [first, second, directory] = [start(firstKind), start(secondKind), fresh()]
   expect(await first.claim(directory)).toMatch(OWNER)
   expect(await second.claim(directory)).toMatch(whileAlive)
@@ -118,7 +119,7 @@ const EXCLUSIVE_PAIRS = PAIRS.filter(
   (pair) => !pair.includes(WARNED) && !pair.includes('no socket support'),
 )
 
-test.for(EXCLUSIVE_PAIRS)('%s and %s at the same moment', async ([firstKind, secondKind]) => {
+fullTest.for(EXCLUSIVE_PAIRS)('%s and %s at the same moment', async ([firstKind, secondKind]) => {
   const both = [start(firstKind), start(secondKind)]
   for (let round = 0; round < 20; round++) {
     await Promise.all(both.map((one) => one.release()))
@@ -146,7 +147,7 @@ test('both ways out of a stale socket in a sandbox work', async () => {
   }
 })
 
-test('the owner of the socket also holds an existing lock file', async () => {
+fullTest('the owner of the socket also holds an existing lock file', async () => {
   const [normal, sandboxed, directory] = [start('normal'), start('sandboxed'), fresh()]
   await sandboxed.claim(directory).then(sandboxed.release)
   expect(await normal.claim(directory)).toMatch(OWNER)

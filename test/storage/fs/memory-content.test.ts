@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { MemoryContent } from '../../../storage/fs/memory-content.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const CHUNK = 256 * 1024
 
@@ -31,7 +32,7 @@ test('an extended file reads as zeros after its written prefix', () => {
   expect(read.every((byte) => byte === 0)).toBe(true)
 })
 
-test('random writes, reads and truncations match a plain buffer', () => {
+fullTest('random writes, reads and truncations match a plain buffer', () => {
   const random = seededRandom(7)
   const content = new MemoryContent()
   let model = Buffer.alloc(0)

@@ -1,8 +1,9 @@
 // Generated histories of a leader and a follower with samsa.record.age=arrival. In each, no record
 // is deleted before retention.ms has passed since it arrived at that replica, by the true time, and
 // every record is deleted in the end.
-import { expect, test } from 'vitest'
+import { expect } from 'vitest'
 import { randomBelow, seededRandom, type Random } from '../../../base/random.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { sampleSize } from '../../support/sample.ts'
 import { ArrivalReplica, HOUR_MS, RETENTION_MS } from './arrival-replica.ts'
 import { NOW, replayed } from './log-kit.ts'
@@ -134,7 +135,7 @@ class History {
   }
 }
 
-test.each(Array.from({ length: HISTORIES }, (_, seed) => seed))(
+sampledTest(3).each(Array.from({ length: HISTORIES }, (_, seed) => seed))(
   'history %d keeps each record for retention.ms, and then deletes it',
   (seed) => {
     const history = new History(seed)

@@ -153,7 +153,7 @@ test('without a crash, the workload swaps segments and leaves a valid log', () =
   expect(life.faultsOnDisk()).toEqual([])
 })
 
-test.each(seedsOf(1, 2))(
+fullTest.each(seedsOf(1, 2))(
   'seed %i: a crash at any operation loses nothing from a compacted log',
   (seed) => {
     // Seed 1 cycles through the kinds of power loss, and seed 2 keeps only synced data. Other seeds

@@ -12,8 +12,7 @@ import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { caseOf, indexFaults, replayOf, summary } from './log-check.ts'
 import { LogKit, NOW, records, replayed, truncateInSteps } from './log-kit.ts'
 import { expireSegments } from '../../../storage/log/retention.ts'
-import { STRIDE } from '../../support/sample.ts'
-import { sampleAt } from '../../support/sample-at.ts'
+import { sampleOf, STRIDE } from '../../support/sample.ts'
 import { fullTest } from '../../support/full-test.ts'
 
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
@@ -271,13 +270,13 @@ function dieEverywhere(survivalOf: (at: number) => (path: string) => Survival): 
   expect(at).toBeGreaterThan(200)
 }
 
-for (const survival of SURVIVALS) {
+for (const survival of sampleOf(SURVIVALS, 2)) {
   test(`a crash at any operation loses no synced data if ${survival} bytes survive`, () => {
     dieEverywhere(() => () => survival)
   })
 }
 
-test.each(sampleAt([0], [1, 2]))(
+fullTest.each([1, 2])(
   'a crash at any operation loses no synced data, with random survival %i',
   (seed) => {
     dieEverywhere((at) => mixed(seed * 1_000_003 + at))

@@ -76,7 +76,7 @@ fullTest('a failed log stays failed until resume is called', () => {
   expect(kit.log.producers.get(7)?.batches.at(-1)?.lastSequence).toBe(29)
 })
 
-test('closing the log stops the rebuild and leaves no file open', () => {
+fullTest('closing the log stops the rebuild and leaves no file open', () => {
   const { kit, files } = failed()
   expect(kit.log.flushWrites()).toBeInstanceOf(LogFailure)
   files.decide(() => undefined)

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { type BlockOwner, TailBlock, TailCache } from '../../../storage/segment/tail-cache.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { LogKit, batchesIn, collect, records } from '../log/log-kit.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const PLACE = { segmentBaseOffset: 0, filePosition: 0, firstOffset: 0 }
 
@@ -94,7 +95,7 @@ test('reuses the large blocks of a deleted log, up to the budget', () => {
   expect(fill().filter(({ buffer }) => buffers.has(buffer)).length).toBe(8)
 })
 
-test('a slice keeps its bytes while the log cycles through the whole cache', () => {
+fullTest('a slice keeps its bytes while the log cycles through the whole cache', () => {
   const kit = new LogKit({}, 64 * 1024)
   kit.append(1, { text: 'first'.repeat(20) })
   kit.log.flushWrites()

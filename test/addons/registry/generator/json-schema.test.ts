@@ -9,7 +9,7 @@ import { Draw } from '../../../../src/addons/registry/generator/draw.ts'
 import { STRING_FORMATS } from '../../../../src/addons/registry/generator/json-schema/string-formats.ts'
 import { NOW, records, values } from './harness.ts'
 import { sampleSize } from '../../../support/sample.ts'
-import { fullTest } from '../../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../../support/full-test.ts'
 
 const MODERN = 'https://json-schema.org/draft/2020-12/schema'
 const [old, modern] = [Ajv, Ajv2020].map((Kind) =>
@@ -30,7 +30,7 @@ function check(schema, generated = values('JSON', schema, { count: 15 })) {
     if (!validate(value)) assert.fail(JSON.stringify({ schema, value, errors: validate.errors }))
 }
 
-test.each<object>([
+sampledTest(3).each<object>([
   object(
     Object.fromEntries([...STRING_FORMATS.keys()].map((format) => [format, text({ format })])),
   ),

@@ -11,6 +11,7 @@ import { tcpNetwork } from '../../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../../src/testing/index.ts'
 import { fakeContext } from '../../../cli/fake-context.ts'
 import { stablePort } from '../../../support/port.ts'
+import { sampleAt } from '../../../support/sample-at.ts'
 
 const PAY = { cents: 500, fee: 5 }
 const [SAME, SWAPPED] = [
@@ -68,12 +69,17 @@ test.each([
   expect(await cluster.decoded('in')).toEqual(written)
 })
 
-test.each([
-  ['reads', SWAPPED, 'ERROR'],
-  ['writes', SWAPPED, 'ERROR'],
-  ['reads', SAME, 'RUNNING'],
-  ['writes', SAME, 'RUNNING'],
-])(
+test.each(
+  sampleAt(
+    [1],
+    [
+      ['reads', SWAPPED, 'ERROR'],
+      ['writes', SWAPPED, 'ERROR'],
+      ['reads', SAME, 'RUNNING'],
+      ['writes', SAME, 'RUNNING'],
+    ],
+  ),
+)(
   'a job that %s with schemaSerde, after a restart with %j, is in state %s',
   async (use, names, state) => {
     const cluster = await setUp()

@@ -7,6 +7,7 @@ import { openValueSerde, RegistryClient } from '../../../../src/addons/registry/
 import type { RegistryError } from '../../../../src/addons/registry/serde/index.ts'
 import * as admin from '../../../../src/addons/registry/serde/subject-admin.ts'
 import { retryAfterMsOf, TEMPORARY_STATUSES } from '../../../../src/net/rest/temporary-errors.ts'
+import { sampleOf } from '../../../support/sample.ts'
 import { order, reply, type Send, standIn, V1, V3 } from './stand-in.ts'
 
 const ITEM = { type: 'PROTOBUF', text: 'syntax = "proto3"; message Item {}' } as const
@@ -97,7 +98,7 @@ async function run(operation: Operation, fault?: Fault) {
   return { ...outcome, state: JSON.stringify(state).replaceAll(/"ts":\d+/g, ''), methods }
 }
 
-describe.each(Object.entries(OPERATIONS))('%s', (_, operation) => {
+describe.each(sampleOf(Object.entries(OPERATIONS), 4))('%s', (_, operation) => {
   test('has the same result and effect after each temporary error in each request', async () => {
     const healthy = await run(operation)
     const untouched = await run(() => Promise.resolve())

@@ -113,7 +113,7 @@ function ledgerOf({ stage, options }: Awaited<ReturnType<typeof setUp>>) {
   }
 }
 
-test.each(seedsOf(1, 160, 5))(
+test.each(seedsOf(1, 160, 2))(
   'input moves, or a message explains why not (seed %i)',
   async (seed) => {
     const setup = await setUp(seed)

@@ -8,6 +8,7 @@ import { ZERO_UUID } from '../../../../base/uuid.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { protocolRecord } from '../../../../src/broker/coordinator/group/protocol-record.ts'
 import type { GroupRecord } from '../../../../src/broker/coordinator/group/records.ts'
+import { sampledTest } from '../../../support/full-test.ts'
 import { ShardHarness } from './shard-harness.ts'
 
 const groupId = 'app'
@@ -172,7 +173,7 @@ test('a streams group can be deleted when its offset precedes its group records'
   expect(bench.now('list', { statesFilter: [], typesFilter: [] })).toEqual([])
 })
 
-test.each(KINDS)('a %s group loads with the right type and can be deleted', (kind) => {
+sampledTest(2).each(KINDS)('a %s group loads with the right type and can be deleted', (kind) => {
   const bench = new ShardHarness()
   // The group rewrites its records after the offset, as it does at each new epoch.
   for (const [text, log] of logsOf(kind, RECORDS[kind])) {
@@ -182,13 +183,16 @@ test.each(KINDS)('a %s group loads with the right type and can be deleted', (kin
   }
 })
 
-test.each(KINDS)('a %s group expires with its offsets, if it can have offsets', (kind) => {
-  const bench = new ShardHarness({ 'offsets.retention.check.interval.ms': 100 })
-  for (const [text, log] of logsOf(kind, RECORDS[kind])) {
-    load(bench, log).clock.advance(200)
-    assert.deepEqual([text, seen(bench)], [text, kind === 'share' ? only(kind) : NOTHING])
-  }
-})
+sampledTest(2).each(KINDS)(
+  'a %s group expires with its offsets, if it can have offsets',
+  (kind) => {
+    const bench = new ShardHarness({ 'offsets.retention.check.interval.ms': 100 })
+    for (const [text, log] of logsOf(kind, RECORDS[kind])) {
+      load(bench, log).clock.advance(200)
+      assert.deepEqual([text, seen(bench)], [text, kind === 'share' ? only(kind) : NOTHING])
+    }
+  },
+)
 
 test.each(KINDS)('a deleted %s group stays deleted after a reload', (kind) => {
   const bench = new ShardHarness()

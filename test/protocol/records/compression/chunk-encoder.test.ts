@@ -6,6 +6,8 @@ import {
   createChunkEncoder,
 } from '../../../../protocol/records/compression/chunk-encoder.ts'
 import { ZstdStream } from '../../../../protocol/records/compression/zstd-encode.ts'
+import { fullTest } from '../../../support/full-test.ts'
+import { sampleAt } from '../../../support/sample-at.ts'
 
 const MB = 1024 * 1024
 const noise = Buffer.from(seededRandom(1).bytes(9 * MB))
@@ -33,13 +35,16 @@ function firstFrameEnd(bytes: Buffer): number {
 }
 
 describe('zstd in chunks', () => {
-  test.each([0, 1, 8 * MB, 8 * MB + 1, 9 * MB])('writes one frame for %i bytes', (size) => {
-    for (const plain of [noise.subarray(0, size), digits.subarray(0, size), Buffer.alloc(size)]) {
-      const packed = encode(plain)
-      expect(firstFrameEnd(packed)).toBe(packed.length)
-      expect(zstdDecompressSync(packed).equals(plain)).toBe(true)
-    }
-  })
+  test.each(sampleAt([0, 1, 3], [0, 1, 8 * MB, 8 * MB + 1, 9 * MB]))(
+    'writes one frame for %i bytes',
+    (size) => {
+      for (const plain of [noise.subarray(0, size), digits.subarray(0, size), Buffer.alloc(size)]) {
+        const packed = encode(plain)
+        expect(firstFrameEnd(packed)).toBe(packed.length)
+        expect(zstdDecompressSync(packed).equals(plain)).toBe(true)
+      }
+    },
+  )
 
   test('declares the content size up to 8 MB', () => {
     expect(encode(Buffer.alloc(8 * MB)).readUInt32LE(6)).toBe(8 * MB)
@@ -50,7 +55,7 @@ describe('zstd in chunks', () => {
     expect(encode(digits, -1).length).toBeGreaterThan(0.8 * digits.length)
   })
 
-  test('limits the window of the highest level to 8 MB', () => {
+  fullTest('limits the window of the highest level to 8 MB', () => {
     const stream = new ZstdStream(22)
     stream.add(digits.subarray(0, 1000))
     expect(stream.end()[5]).toBe((23 - 10) << 3)

@@ -8,7 +8,7 @@ import { skipWithoutPrograms } from '../../../support/platform.ts'
 import { seedsOf } from '../../../support/seeds.ts'
 import { checkMutations, isSame, LIMIT, sample, sizeUpTo, streamed } from './frames.ts'
 import { sampleSize } from '../../../support/sample.ts'
-import { fullTest } from '../../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../../support/full-test.ts'
 
 const codecs = new Codecs()
 const { plain: text } = sample(seededRandom(1), 400_000)
@@ -19,7 +19,7 @@ function decodesTo(codec: number, frame: Uint8Array, plain: Uint8Array): boolean
   )
 }
 
-test.for([
+sampledTest(3).for([
   { program: 'gzip', codec: 1, choices: ['-1 -6 -9'] },
   { program: 'lz4', codec: 3, choices: ['-1 -9', '-B4 -B5 -B7', '-BD -q', '-BX --no-frame-crc'] },
   {
