@@ -7,6 +7,7 @@ import { octets, parseValue, elementAt } from '../../src/security/asn1.ts'
 import { clientTls } from '../../src/security/configured-stores.ts'
 import { encodeTagged, oid } from '../../src/security/der.ts'
 import { readPem, readStore } from '../../src/security/stores.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { issue } from '../support/test-ca.ts'
 
 const read = (name) => readFileSync(new URL(`stores/${name}`, import.meta.url))
@@ -25,7 +26,7 @@ describe('reading key stores and trust stores', () => {
     expect(new X509Certificate(chain[0]).checkPrivateKey(createPrivateKey(key))).toBe(true)
   })
 
-  test.each(['trust.PKCS12', 'trust-old.p12', 'trust.JKS', 'cert.pem'])(
+  sampledTest(2).each(['trust.PKCS12', 'trust-old.p12', 'trust.JKS', 'cert.pem'])(
     'reads only a certificate from %s',
     (name) => {
       const { keys, certificates } = readStore(read(name), PASSWORDS)

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { PARTITIONERS, partitionOfKey } from '../../../src/client/partitioner.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { integerText } from '../../../src/addons/console/binary-content.ts'
 import { previewOf } from '../../../src/addons/console/previews.ts'
@@ -207,7 +207,7 @@ function run(from: number, length: number): number[] {
   return Array.from({ length }, (_, n) => from - length + n)
 }
 
-test.each([
+sampledTest(3).each([
   ['one record from 1970 after the new ones', (now) => [...run(now, 50), 5]],
   ['one record from 1970 among the new ones', (now) => [...run(now - 50, 25), 5, ...run(now, 25)]],
   ['many records from 1970 after the new ones', (now) => [...run(now, 50), ...run(500, 200)]],

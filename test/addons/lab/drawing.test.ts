@@ -230,7 +230,7 @@ test('no segment is deletable if the brokers only compact', async () => {
   expect(deletableSegments(view, '1/orders-0')).toEqual([])
 })
 
-test('a record that the lesson names is kept before any outline', async () => {
+fullTest('a record that the lesson names is kept before any outline', async () => {
   const { view, recording, act } = await lessonAfter('06', 0)
   for (let i = 0; i < 33; i++)
     await act(i === 20 ? 'write "x" with key b' : 'write "y" with key a', 300)
@@ -304,7 +304,7 @@ test('a follower asks for pre-votes at its fetch timeout, and then has an electi
   expect(kinds()).toEqual(['election', 'fetch'])
 })
 
-test('a record that overtakes the transaction does not pass, and is explained', async () => {
+fullTest('a record that overtakes the transaction does not pass, and is explained', async () => {
   const { steps, view, act } = await lessonAfter('13', 6)
   for (const line of ['begin payment', 'write "debit" in payment']) await act(line)
   await act('write "juice"', 15_000)

@@ -77,7 +77,7 @@ fullTest('an action removes the outdated run from the address', async () => {
   expect(tab.location.href).toBe('http://localhost/?lesson=01-log&step=2')
 })
 
-test('the address names the step', async () => {
+fullTest('the address names the step', async () => {
   const tab = await openTab('?lesson=01')
   tab.course.skip()
   await tab.settle()

@@ -70,7 +70,7 @@ async function prepare(isFive = true) {
 describe.each(CODES)('%s', (packet, codes) => {
   const isFive = packet !== 'CONNACK of 3.1.1'
 
-  test.each(codes)('with code %i at times loses and reorders nothing', async (code) => {
+  sampledTest(2).each(codes)('with code %i at times loses and reorders nothing', async (code) => {
     const on = await prepare(isFive)
     const struck = packet.endsWith('PUBLISH') || packet === 'PUBACK' ? [2, 5, 14] : [1, 2, 4]
     let count = 0

@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
-import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
+import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
 import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { sampleAt } from '../../support/sample-at.ts'
@@ -83,7 +83,7 @@ describe('after a reset', () => {
     },
   )
 
-  test.each(SAMPLED_GUARANTEES)(
+  fullTest.each(GUARANTEES)(
     'a running store follows its changelog (%s)',
     async (processingGuarantee) => {
       const { kafka, run, results } = await stage({ in: 1, out: 1 })
@@ -113,7 +113,7 @@ describe('after a reset', () => {
     },
   )
 
-  test('a job continues from a saved state', async () => {
+  fullTest('a job continues from a saved state', async () => {
     const { kafka, run, results } = await stage({ in: 1, out: 1 })
     for (const [i, value] of ['a', 'b', 'c'].entries()) {
       await kafka.produce('in', { key: 'k', value })

@@ -5,8 +5,9 @@ import * as listenerSecurity from '../../../src/broker/listeners/listener-securi
 import { CLUSTER_ID } from '../../../src/simulation/cluster.ts'
 import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { produceDraft } from '../../support/requests.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const OTHER_ID = 'c2hvcC1kZXZlbG9wbWVudA'
 const OTHER = [`samsa.cluster.id=${OTHER_ID}`]
@@ -59,7 +60,7 @@ test('a broker whose controller was formatted again names both IDs and keeps its
   expect((await cluster.running(2)).clusterId).toBe(clusterId)
 })
 
-test.each([
+sampledTest(2).each([
   ['combined', []],
   ['controller-only', controllerOnly(3)],
 ])('a %s voter with another configured ID fails, and the others keep running', async (_, role) => {
@@ -183,7 +184,7 @@ describe('a broker whose principal the controller denies', () => {
     )
   })
 
-  test.each(['formatted', 'used'] as const)(
+  test.each(sampleAt([1], ['formatted', 'used'] as const))(
     'names the denial with a %s directory',
     async (kind) => {
       expect(await failureOf(kind)).toMatch(

@@ -13,6 +13,7 @@ import type { FsErrorCode } from '../../../storage/fs/fs-error.ts'
 import type { OperationKind } from '../../../storage/fs/faulty-fs.ts'
 import { batchOf, valuesIn } from '../../support/batches.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic, fetchDraft, fetched } from '../../support/requests.ts'
 import { newTopic, produceDraft, produced, read, sendFetch } from '../../support/requests.ts'
@@ -261,7 +262,7 @@ describe('a single failed file operation', () => {
   const FIRST = [0, 1, 2, 3]
   const STEP = FIRST.length
 
-  test.each(sampleAt([0], FIRST))(
+  fullTest.each(FIRST)(
     'during startup is reported or tolerated, with no leaked files or lost data (%i)',
     async (first) => {
       let wasReached = true

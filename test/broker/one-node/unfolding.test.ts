@@ -97,7 +97,7 @@ fullTest.each(COMPRESSING)(
   },
 )
 
-test("validates a large batch against the topic's settings", () => {
+fullTest("validates a large batch against the topic's settings", () => {
   createTopic(link, 'compacted', { configs: { 'cleanup.policy': 'compact' } })
   createTopic(link, 'plain', { configs: { 'compression.type': 'uncompressed' } })
   createTopic(link, 'packed', { configs: { 'compression.type': 'gzip' } })
@@ -132,7 +132,7 @@ fullTest('accepts a large transactional batch after validating it', () => {
   expect(producer.end(true)).toBe('NONE')
 })
 
-test('paused requests hold one decoder in total, and every decoder is closed', () => {
+fullTest('paused requests hold one decoder in total, and every decoder is closed', () => {
   using next = vi.spyOn(StreamingDecoder.prototype, 'next')
   using close = vi.spyOn(StreamingDecoder.prototype, 'close')
   const open = () => new Set(next.mock.contexts).size - new Set(close.mock.contexts).size

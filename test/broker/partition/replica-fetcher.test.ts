@@ -7,7 +7,7 @@ import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { batchOf } from '../../support/batches.ts'
 import { records } from '../../storage/log/log-kit.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { produced, produceDraft, readAll } from '../../support/requests.ts'
 
 fullTest('followers delete the segments of records that were deleted on the leader', async () => {
@@ -104,7 +104,7 @@ fullTest(
 
 // The network overwrites a chunk once it is delivered. A response of several chunks is assembled in
 // a pooled buffer, which the next such response overwrites.
-test.each([
+sampledTest(3).each([
   ['small batches', 100],
   ['batches of a size that a leader keeps in their frame', 100_000],
   ['responses of several chunks', 400_000],

@@ -46,7 +46,7 @@ describe('zstd in chunks', () => {
     },
   )
 
-  test('declares the content size up to 8 MB', () => {
+  fullTest('declares the content size up to 8 MB', () => {
     expect(encode(Buffer.alloc(8 * MB)).readUInt32LE(6)).toBe(8 * MB)
   })
 
