@@ -19,8 +19,9 @@ import { copiedConfigHint, withProgramName } from './shared/hints.ts'
 import { withServerLog } from './start/server-log.ts'
 import { LAYOUT_VARIABLE } from '../config/kafka-layout.ts'
 import { likelyTypo } from '../../base/nearest.ts'
-import { StartFailure, usageFailure } from '../../base/start-failure.ts'
+import { usageFailure } from '../../base/start-failure.ts'
 import { nameAndVersion } from './shared/version.ts'
+import { startFailureOf } from './shared/start-failure-of.ts'
 
 /** The headings under which `samsa --help` lists the commands, in this order. */
 const GROUPS = {
@@ -340,9 +341,8 @@ export async function runCommand(
   try {
     return await dispatch(withEscapedOutput(context), words)
   } catch (thrown) {
-    // As after a `finally` block, a failure to close something replaces the earlier error.
-    const error: unknown = thrown instanceof SuppressedError ? thrown.error : thrown
-    if (!(error instanceof StartFailure)) throw error
+    const error = startFailureOf(thrown)
+    if (error === undefined) throw thrown
     const { log } = withServerLog({ ...context, log: context.error })
     const isTutorial = words[0] === 'start' && context.environment[LAYOUT_VARIABLE]
     const hint = isTutorial ? copiedConfigHint(error) : ''

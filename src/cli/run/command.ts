@@ -4,7 +4,7 @@
 // On SIGTERM, it ends the command and its leftover processes, except daemons that have their own
 // session.
 import process from 'node:process'
-import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { configOf } from '../../testing/brokers/project.ts'
 import { PasswordMask } from '../../testing/trace/password-mask.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
@@ -25,6 +25,7 @@ import { type RunReport, writeReport } from './report-file.ts'
 import { type Progress, type Run, runRounds } from './rounds.ts'
 import { containerOptions, TESTCONTAINERS_OPTIONS } from './testcontainers-options.ts'
 import { WorkerSearch } from './worker-search.ts'
+import { startFailureOf } from '../shared/start-failure-of.ts'
 
 export const runDeclaration = {
   name: 'run',
@@ -128,9 +129,8 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
     await runRounds(context, request, progress, report)
     progress.tracesText = progress.traces?.write(progress.rounds) ?? ''
   } catch (error) {
-    if (error instanceof StartFailure) {
-      report({ outcome: 'error', exitCode: error.exitCode, error: error.message })
-    }
+    const failure = startFailureOf(error)
+    if (failure) report({ outcome: 'error', exitCode: failure.exitCode, error: failure.message })
     throw error
   } finally {
     progress.traces?.close()
