@@ -276,7 +276,8 @@ class BrokerServer {
         restProxyUrl,
         hasSocket,
       },
-      ...(!isScratch(this.#broker) && { isProject: true, lastAddress: bootstrapServers }),
+      ...(!isScratch(this.#broker) && { isProject: true }),
+      ...(!this.#broker.isForeground && { lastAddress: bootstrapServers }),
     })
   }
 

@@ -15,7 +15,7 @@ export interface BrokerRecord {
   readonly ports: Ports
   /** Whether commands in this folder never use the broker of a folder above it. */
   readonly isProject: boolean
-  /** While the broker is stopped, commands do not assume that another address leads to it. */
+  /** The address of the last background broker. While it is stopped, commands use no other. */
   readonly lastAddress?: string | undefined
   /** Present until the broker's clean stop. It is only shown, and never signalled. */
   readonly pid?: number | undefined

@@ -34,12 +34,17 @@ fullTest('a second stop in a subfolder leaves the broker above it running', asyn
   expect((await status()).state).toBe('running')
 })
 
-fullTest('commands insist on a stopped broker that ran in the foreground', async () => {
-  const { run, foreground } = await repository()
-  const { port, end } = await foreground(FREE)
-  await end()
+fullTest('commands insist on a stopped broker only if it ran in the background', async () => {
+  const { root, ok, run, foreground, status } = await repository()
+  await (await foreground(FREE)).end()
+  const record = fs.readFileSync(path.join(root, 'samsa-data', '.samsa-broker'), 'utf8')
+  expect(JSON.parse(record)).not.toHaveProperty('lastAddress')
+
+  await ok(['start', '--detach', ...FREE])
+  const { bootstrapServers } = await status()
+  await ok('stop')
   await (await foreground(['--memory', ...FREE])).end()
-  expect((await run('topics')).error).toContain(`is stopped. It listened at localhost:${port}`)
+  expect((await run('topics')).error).toContain(`is stopped. It listened at ${bootstrapServers}`)
 })
 
 fullTest('with data-dir, a background broker stops when samsa-data is deleted', async () => {
