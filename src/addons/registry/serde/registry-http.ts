@@ -179,7 +179,7 @@ export class RegistryHttp {
     const response = await watched.catch((error: Error & { readonly code?: string }) => {
       request.mayBeApplied ||= isSent
       const why = describeConnectionError(error)
-      const text = `Cannot reach ${server}: ${why}`
+      const text = `Cannot reach ${server}: ${withEncodingAdvice(why, url)}`
       const isRetried =
         error.code === 'ECONNRESET' && isRepeatable(request) && request.resets++ < MAX_RESETS
       throw new RegistryError(text, 0, undefined, isRetried ? { retryAfterMs: 0 } : {})
@@ -244,22 +244,24 @@ function describeConnectionError({ message }: Error): string {
   return message
 }
 
+const ENCODING_ADVICE =
+  'In the user name and password, write / as %2F, ? as %3F, # as %23 and \\ as %5C.'
+
 /** The errors omit the text because it may contain a password. */
 function parseUrl(text: string): URL {
   const withScheme = text.includes('://') ? text.trim() : `http://${text.trim()}`
-  // These characters end the host, so the start of such a password could even pass as a port.
-  if (/:\/\/.*[/?#\\].*@/.test(withScheme)) {
-    throw new RegistryError(
-      'Invalid schema registry URL: in the user name and password, write / as %2F, ? as %3F, ' +
-        '# as %23 and \\ as %5C. In the path, write @ as %40.',
-      400,
-    )
-  }
   if (/^https?:/i.test(withScheme) && URL.canParse(withScheme)) return new URL(withScheme)
+  const advice = withScheme.includes('@') ? ` ${ENCODING_ADVICE}` : ''
   throw new RegistryError(
-    'Invalid schema registry URL: expected a URL such as http://localhost:8081.',
+    `Invalid schema registry URL: expected a URL such as http://localhost:8081.${advice}`,
     400,
   )
+}
+
+/** Adds the advice if a character of the password may have ended the host, as in `a:1/b@host`. */
+function withEncodingAdvice(why: string, { pathname, search, hash }: URL): string {
+  const isSuspect = `${pathname}${search}${hash}`.includes('@')
+  return isSuspect ? `${why.replace(/\.?$/, '.')} ${ENCODING_ADVICE}` : why
 }
 
 function credentialsOf({ username, password }: URL): string | undefined {

@@ -162,10 +162,23 @@ test.each(['a/b', '/ab', '12/b', 'a?b', '12#b', 'a\\b', 'a@b/c'])(
   'the error for the password %s names its encoding, and not the password',
   async (password) => {
     const { connect } = await standIn()
-    expect(() => connect({ url: `https://KEY:${password}@host` })).toThrow(/^(?!.*KEY).*%2F/)
+    const unknownHost: Send = () => Promise.reject(new Error('getaddrinfo ENOTFOUND'))
+    const call = async () =>
+      connect({ url: `https://KEY:${password}@host`, send: unknownHost }).versions('o')
+    const { message } = await call().catch((error) => error)
+    expect(message).toContain('%2F')
+    expect(message).not.toContain(password)
     let sent: unknown
     const send: Send = async ({ headers }) => ((sent = headers?.authorization), reply(200, []))
     await connect({ url: `https://KEY:${encodeURIComponent(password)}@host/a`, send }).versions('o')
     expect(sent).toBe(`Basic ${btoa(`KEY:${password}`)}`)
   },
 )
+
+test('accepts an @ in the path of its URL', async () => {
+  const { connect } = await standIn()
+  let sent: unknown
+  const send: Send = async ({ target }) => ((sent = target), reply(200, []))
+  await connect({ url: 'http://gateway:8080/team@shop', send }).versions('o')
+  expect(sent).toMatch(/^\/team@shop\/subjects\/o\/versions/)
+})
