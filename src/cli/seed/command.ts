@@ -152,8 +152,9 @@ async function seedWith(
     syncMetadata: () => waitForTopics(client, names, deletedIds),
   })
   const result = { ...applied, createdTopics: applied.createdTopics + deleted.length }
-  if (options['dry-run']) print('This is a dry run. A real run would report:')
   const lines = changeLines(result)
+  if (options['dry-run'] && lines.length > 0)
+    print('This is a dry run. The seed would make these changes:')
   const report = lines.length === 0 ? 'The seed adds nothing.' : lines.join('\n')
   context.out(`${options.json ? JSON.stringify({ ...result, deletedTopics }) : report}\n`)
   if (!options.reload || result.keptTopics.length === 0) return 0

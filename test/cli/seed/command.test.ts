@@ -168,9 +168,11 @@ test('explains what to pass instead of a file, and how to replace records', asyn
 test('--dry-run prints the report of the next run, and changes nothing', async () => {
   const { run } = await start({ 'seed.yaml': manifest('a') })
   const planned = await run('seed /s --dry-run')
-  expect(planned.error).toBe('This is a dry run. A real run would report:\n')
+  expect(planned.error).toBe('This is a dry run. The seed would make these changes:\n')
   expect(await run('seed /s')).toEqual({ code: 0, out: planned.out, error: '' })
-  expect((await run('seed /s')).out).toBe('The seed adds nothing.\n')
+  const unchanged = { code: 0, out: 'The seed adds nothing.\n', error: '' }
+  expect(await run('seed /s --dry-run')).toEqual(unchanged)
+  expect(await run('seed /s')).toEqual(unchanged)
 })
 
 test('writes the records with a warning if it may not change the retention', async () => {
