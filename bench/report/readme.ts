@@ -1,5 +1,5 @@
 // Generates the figures of the README, which is also the site's home page. They are those that a new
-// user gets: the default profile and a first start.
+// user gets, with the default profile.
 import { type Results, summaryOf } from '../results.ts'
 import type { PeerName } from '../workload.ts'
 import { markdownTable } from './markdown.ts'
@@ -27,7 +27,7 @@ function table(results: Results): string {
     medians(results, 'memory', figure, BROKERS).map((megabytes) => `${number(megabytes, 0)} MB`)
   const apache = `Apache Kafka ${results.machine.apacheKafka}`
   return markdownTable(
-    ['Measurement', 'Samsa', apache, 'Tuned, with a 128 MB heap'],
+    ['Measurement', 'Samsa', apache, 'Apache Kafka, tuned, 128 MB heap'],
     [
       ['First start, until a record is acknowledged', ...start('firstMs')],
       ['Repeated start', ...start('ms')],
@@ -39,12 +39,12 @@ function table(results: Results): string {
 
 function method(results: Results): string {
   const { machine, commit } = results
-  const spring = medians(results, 'spring', 'totalMs', ['samsa', 'apache']).map(seconds)
+  const spring = medians(results, 'spring', 'repeatedMs', ['samsa', 'apache']).map(seconds)
   return [
     ...(spring.length === 0
       ? []
       : [
-          `Ten unchanged Spring Boot tests take ${spring[0]} on Samsa, and ${spring[1]} with \`@EmbeddedKafka\`, including each broker's start.`,
+          `A repeated run of ten Spring Boot tests takes ${spring[0]} on Samsa, and ${spring[1]} with \`@EmbeddedKafka\`, including each broker's start.`,
         ]),
     `All figures are medians for Samsa ${commit.version} on Node ${parseInt(machine.node)}, with ${machine.cores} cores (${machine.cpu}). In the table, Apache Kafka runs on`,
     `Java ${parseInt(machine.java)} with a class data archive, as its Docker image has, and by default a 1 GB heap. [Performance](docs/performance.md) has`,
