@@ -47,7 +47,8 @@ export function rejectRemoteHost(host: string, option: string): void {
   if (isLoopback(host.replace(/^\[(.*)\]$/, '$1').toLowerCase())) return
   throw usageFailure(
     `${PROJECT_FILE} can use only a loopback address such as localhost, but this is ` +
-      `${host === '' ? 'every address' : `'${host}'`}. To allow it, pass ${option} to samsa start.`,
+      `${host === '' ? 'every address' : `'${host}'`}. Remove it from the file, and pass ` +
+      `${option} to samsa start.`,
   )
 }
 

@@ -23,7 +23,7 @@ export const NOTES: Readonly<Record<string, readonly string[]>> = {
   produce: [
     'A line of more than 100 MB ends the command.',
     "Without `--format`, the command rejects JSON that spans several lines, a compressed file, and another tool's dump of a topic.",
-    'A string schema keeps the text of a line or key, and other schemas read it as JSON. With a schema option, JSON comes first, as in `"ann"`, and the value `null` is a tombstone.',
+    'A string schema keeps the text of a line or key, and other schemas read it as JSON. With a schema option, JSON comes first, as in `"ann"`, and the value `null` is a tombstone. With `--value-schema`, a value must be JSON.',
     'If you type the lines, Ctrl-C first sends those that you have entered.',
     "See [how a record gets its schema](seed-format.md#how-a-record-gets-its-schema). In a record that names no `source`, an ID counts only if it has the same type and name in this registry, and otherwise the subject's latest version applies.",
   ],

@@ -88,9 +88,10 @@ function encodedJson(
     return json === 'null' ? null : encoder.encodePart(part, { json })
   } catch (error) {
     if (!(error instanceof EncodingError)) throw error
-    // A JSON Schema without a type would accept an invalid object as a string.
     const isStructure = /^\{\s*"/.test(json) || Array.isArray(tryParseJson(json))
-    if (isStructure && (readsJson || isUntyped(encoder.schemaOf(part, { json })))) throw error
+    if ((isStructure && readsJson) || (part === 'value' && encoder.isFixed(part))) throw error
+    // A JSON Schema without a type would accept any invalid JSON as a string.
+    if ((isStructure || readsJson) && isUntyped(encoder.schemaOf(part, { json }))) throw error
     return undefined
   }
 }

@@ -68,6 +68,22 @@ test('produce rejects JSON that does not match the subject, and --generate uses 
   expect((await samsa('produce orders --generate 1')).code).toBe(0)
 })
 
+test.each(['Error: connection refused', "{'id': 1}"])(
+  'with a schema option, a JSON Schema without a type rejects the line %s',
+  async (line) => {
+    const samsa = await setUp()
+    const schema = JSON.stringify({ properties: { id: { type: 'integer' } }, required: ['id'] })
+    await fetch(`${samsa.registryUrl}/subjects/events-value/versions`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ schemaType: 'JSON', schema }),
+    })
+    for (const option of ['--value-schema latest', `--schema-registry ${samsa.registryUrl}`])
+      expect((await samsa(`produce events ${option}`, `${line}\n{"id":7}`)).code).toBe(1)
+    expect((await samsa('consume events --from-beginning')).out).toBe('{"id":7}\n'.repeat(2))
+  },
+)
+
 test('a key subject rejects the keys that do not match it', async () => {
   const samsa = await setUp()
   await samsa.register('orders-key', ORDER)
