@@ -75,3 +75,11 @@ def test_the_project_can_be_turned_off_even_if_its_file_is_invalid(project: Proj
     project.run(SAMSA, "run", "--no-project", "--", *PYTEST)
     project.write("pyproject.toml", "[tool.samsa-kafka]\nproject = false")
     project.run(*PYTEST)
+
+
+def test_a_test_without_the_project_shares_such_a_run(project: Project) -> None:
+    project.write("samsa.yaml", "like: 3.9")
+    project.write("pyproject.toml", "[tool.samsa-kafka]\nproject = false")
+    same = "kafka.bootstrap_servers == os.environ['KAFKA_BOOTSTRAP_SERVERS']"
+    project.write("test_a.py", f"import os\ndef test_a(kafka): assert {same}")
+    project.run(SAMSA, "run", "--no-project", "--", *PYTEST)

@@ -60,12 +60,16 @@ final class FixtureSource {
   }
 
   /** Names the project of the working directory, unless the clusters have it by default. */
-  private static Map<String, Object> withProject(ControlPort control, Map<String, Object> options) {
+  private Map<String, Object> withProject(ControlPort control, Map<String, Object> options) {
+    Map<String, Object> all = new LinkedHashMap<>(options);
     if (options.containsKey("project")) {
-      return options;
+      // The broker of `samsa run --no-project` suits a test without a project.
+      if (isExternal() && "false".equals(environment.get("SAMSA_RUN_PROJECT"))) {
+        all.remove("project", false);
+      }
+      return all;
     }
     String folder = ControlPort.encode(Path.of("").toAbsolutePath().toString());
-    Map<String, Object> all = new LinkedHashMap<>(options);
     all.putAll(control.get("/project?folder=" + folder).asMap());
     return all;
   }

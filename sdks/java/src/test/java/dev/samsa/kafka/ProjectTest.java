@@ -37,6 +37,18 @@ class ProjectTest {
     Checks.assertContains("samsa.yaml", kafka.diagnostics());
   }
 
+  @Test
+  void sharesTheBrokerOfARunWithoutAProject() {
+    BrokerProcess broker = BrokerProcess.start(Checks.environment(), false);
+    FixtureSource source = new FixtureSource(
+        Map.of("SAMSA_CONTROL_URL", broker.controlUrl(), "SAMSA_RUN_PROJECT", "false"));
+    try (TestKafka kafka = new TestKafka.Builder(source).project(false).start()) {
+      assertEquals(broker.controlUrl(), kafka.controlUrl());
+    } finally {
+      broker.handle().destroyForcibly();
+    }
+  }
+
   @Nested
   @SamsaKafka(projectFolder = EXAMPLES + "shop", noSchemaRegistry = true)
   class WithoutRegistry {
