@@ -141,9 +141,13 @@ function checkMap(phase: string, views: Views): void {
     writes: topics(node.writes),
     groups: node.groups,
   }))
-  const command = { name: 'samsa-cli', reads: [], writes: ['orders'], groups: [] }
+  // `samsa produce` and `samsa dead-letters`
+  const commands = [
+    { name: 'samsa-cli #1', reads: [], writes: ['orders'], groups: [] },
+    { name: 'samsa-cli #2', reads: ['orders', 'orders-dlt'], writes: ['orders'], groups: [] },
+  ]
   const expected = applications.map((one) => ({ ...one.node, groups: one.groups }))
-  check(`${phase}: the map`, byName(nodes), byName([...expected, command]))
+  check(`${phase}: the map`, byName(nodes), byName([...expected, ...commands]))
 }
 
 function byName<Node extends { name: string }>(nodes: readonly Node[]): Node[] {
