@@ -4,7 +4,7 @@
   <groupId>dev.samsa</groupId>
   <artifactId>samsa-kafka</artifactId>
   <!-- A test checks that this is the version in package.json. -->
-  <version>0.12.0</version>
+  <version>0.13.0</version>
   <name>Samsa</name>
   <description>An in-memory Kafka broker for JUnit and Spring Boot tests</description>
   <licenses>

@@ -38,7 +38,7 @@
     <dependency>
       <groupId>dev.samsa</groupId>
       <artifactId>samsa-kafka</artifactId>
-      <version>0.12.0</version>
+      <version>0.13.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

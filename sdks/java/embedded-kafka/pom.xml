@@ -4,7 +4,7 @@
   <groupId>dev.samsa</groupId>
   <!-- A test checks that the version is that of package.json. -->
   <artifactId>samsa-embedded-kafka</artifactId>
-  <version>0.12.0</version>
+  <version>0.13.0</version>
   <name>Samsa for @EmbeddedKafka</name>
   <description>Runs the embedded broker of spring-kafka-test on Samsa</description>
   <licenses>
