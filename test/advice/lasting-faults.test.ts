@@ -184,7 +184,7 @@ describe.each([
 })
 
 describe("a client's mistake", () => {
-  sampledTest(5).for(ROWS.map((row) => [`${String(row.advice)} ${row.when ?? ''}`, row] as const))(
+  sampledTest(10).for(ROWS.map((row) => [`${String(row.advice)} ${row.when ?? ''}`, row] as const))(
     '%s is named if it lasts',
     async ([, row]) => {
       const app = await applicationOf(row, true)

@@ -1,7 +1,7 @@
 // Runs every command that generates files in a folder where a user has files of the same names.
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { expect } from 'vitest'
+import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { writeApacheFiles } from '../../src/cli/cluster/hand-over/apache-folder.ts'
 import { settingsForApache } from '../../src/cli/cluster/hand-over/goals.ts'
@@ -16,7 +16,7 @@ import { readOverride, writeOverride } from '../../src/cli/compose/override-file
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { load, startTarget } from '../addons/seed/harness.ts'
 import { clusterPort, startCommand } from '../security/running-command.ts'
-import { fullTest, sampledTest } from '../support/full-test.ts'
+import { fullTest } from '../support/full-test.ts'
 import { sampleAt } from '../support/sample-at.ts'
 import { samsaProcess, scratchDirectory } from '../support/samsa-process.ts'
 import { type FakeContext, fakeContext } from './fake-context.ts'
@@ -128,7 +128,7 @@ function filesIn(root: string): string[] {
   return names.filter((name) => statSync(path.join(root, name)).isFile())
 }
 
-sampledTest(6).each(Object.keys(COMMANDS))("%s destroys no user's file", async (name) => {
+test.each(sampleAt([4, 6], Object.keys(COMMANDS)))("%s destroys no user's file", async (name) => {
   const { run, refusal, only = /./ } = COMMANDS[name]!
   const sample = project()
   await run(sample, 'out')

@@ -125,7 +125,7 @@ async function checkSingleFaults(name: string, scenario: Scenario, failures: rea
   }
 }
 
-describe.each(sampleOf([...Object.entries(READS), ...Object.entries(WRITES)], 3))(
+describe.each(sampleOf([...Object.entries(READS), ...Object.entries(WRITES)], 6))(
   '%s',
   (name, scenario) => {
     test('has the same result after each kind of fault, or reports an unknown outcome', () =>

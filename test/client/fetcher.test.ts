@@ -99,7 +99,7 @@ test('nothing is prefetched while fetchMaxBytes are buffered, and a seek discard
   expect(await poll()).toBe('e')
 })
 
-test.each(['Consumer', 'consume'] as const)(
+sampledTest(2).each(['Consumer', 'consume'] as const)(
   '%s returns the buffered records before the error of a later Fetch',
   async (name) => {
     const { newClient, pass } = await startWithBacklog('abcd')

@@ -8,6 +8,7 @@ import { StartFlags } from '../../src/docker-api/redpanda/flags.ts'
 import { kafkaListenersOf } from '../../src/docker-api/redpanda/listeners.ts'
 import { mergeSettings } from '../../src/docker-api/redpanda/settings.ts'
 import { ownCertificates } from '../../src/security/local-ca.ts'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { demultiplexed, type Docker, runWithDocker } from './docker-client.ts'
 import { tar } from './tar.ts'
 import { sampleSize } from '../support/sample.ts'
@@ -153,7 +154,7 @@ describe('startup', () => {
     expect(notices).not.toContain('Ignored')
   })
 
-  test.for([
+  sampledTest(4).for([
     { bootstrap: MARKER, marker: MARKER },
     { bootstrap: 'superusers: []', marker: MARKER },
     { bootstrap: MARKER, marker: '' },
@@ -187,7 +188,7 @@ describe('startup', () => {
     })
   })
 
-  test.for([
+  sampledTest(3).for([
     'sleep 0.1; /start.sh',
     'sh /start.sh',
     'chmod +x /start.sh && exec /bin/bash /start.sh',
@@ -200,7 +201,7 @@ describe('startup', () => {
     })
   })
 
-  test.for([
+  sampledTest(4).for([
     [[]],
     [START],
     [['/usr/bin/rpk', ...START]],
@@ -263,7 +264,7 @@ pandaproxy:
     })
   })
 
-  test('applies enable_sasl to listeners that name no method', async () => {
+  fullTest('applies enable_sasl to listeners that name no method', async () => {
     await runWithDocker(async (docker) => {
       const flags = [
         '--set',
@@ -283,7 +284,7 @@ pandaproxy:
     })
   })
 
-  test.for([
+  sampledTest(4).for([
     'redpanda.kafka_api=[{"address":"0.0.0.0","port":9092,"authentication_method":"sasl"}]',
     'redpanda={"rpc_server":{"port":33145},"enable_sasl":true}',
     'redpanda.rack= --set redpanda.enable_sasl=true',
@@ -365,7 +366,7 @@ pandaproxy:
     })
   })
 
-  test('serves TLS with the uploaded certificate', async () => {
+  fullTest('serves TLS with the uploaded certificate', async () => {
     const { caCertificate, broker } = ownCertificates(['localhost'], Date.now())
     const others = {
       '/tls/key.pem': createPrivateKey(broker).export({ type: 'sec1', format: 'pem' }).toString(),
@@ -403,7 +404,7 @@ describe('errors', () => {
     expect(notices).toContain("cannot execute 'rpk' in a Redpanda container")
   })
 
-  test.for([
+  sampledTest(3).for([
     [['topic', 'create', 'orders']],
     [['rpk', 'acl', 'user', 'create', '-p', 'hunter2']],
     [['sh', '-c', 'rpk redpanda start & rpk topic create orders']],
@@ -421,7 +422,7 @@ describe('errors', () => {
     expect(notices).not.toContain('hunter2')
   })
 
-  test.for<[Files, string]>([
+  sampledTest(5).for<[Files, string]>([
     [{ bootstrap: 'a: 1\nb: [' }, 'Cannot read .bootstrap.yaml'],
     [{ bootstrap: 'a: &a [*a]' }, 'Cannot read .bootstrap.yaml'],
     [{ bootstrap: 'password: *hunter2' }, 'Cannot read .bootstrap.yaml'],

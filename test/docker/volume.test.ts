@@ -48,7 +48,7 @@ function select({ mounts, mode = 'rw', files = {}, variables }: Layout) {
 }
 
 describe('the data directory of a container', () => {
-  sampledTest(4).each([
+  sampledTest(8).each([
     ['/bitnami', '/bitnami/kafka/data'],
     ['/bitnami/kafka', '/bitnami/kafka/data'],
     ['/bitnami/kafka/data', '/bitnami/kafka/data'],
@@ -79,7 +79,7 @@ describe('the data directory of a container', () => {
     expect(select({ mounts: ['/bitnami/kafka'], files }).directory).toBe('/bitnami/kafka/data')
   })
 
-  test.each(['meta.properties', '__cluster_metadata-0/quorum-state', 'orders-0/0.log'])(
+  sampledTest(3).each(['meta.properties', '__cluster_metadata-0/quorum-state', 'orders-0/0.log'])(
     'stays /bitnami/kafka if an earlier image left %s there',
     (name) => {
       const files = { [`/bitnami/kafka/${name}`]: '' }
@@ -111,7 +111,7 @@ describe('the data directory of a container', () => {
     }
   })
 
-  test.each([
+  sampledTest(4).each([
     ['/bitnami', '/bitnami/kafka/data'],
     ['/bitnami/kafka/data', '/bitnami/kafka/data'],
     ['/var/lib/kafka', '/var/lib/kafka/data'],

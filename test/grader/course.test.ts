@@ -20,7 +20,7 @@ import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { temporaryFolder } from '../cli/exercise/temporary-folder.ts'
 import { fakeContext } from '../cli/fake-context.ts'
 import { applying, BUGS, STALLS } from '../e2e/course/bugs.ts'
-import { fullTest, sampledTest } from '../support/full-test.ts'
+import { fullTest } from '../support/full-test.ts'
 import { minimalBroker, SOLUTION } from '../support/minimal-broker.ts'
 import { sampleOf } from '../support/sample.ts'
 
@@ -76,7 +76,7 @@ fullTest('a loss names the record, its events and the logs, within 80 columns', 
   expect(exitCode).toBe(1)
 })
 
-test('the stress finds a race, prints its seed, and keeps the files on request', async () => {
+fullTest('the stress finds a race, prints its seed, and keeps the files on request', async () => {
   const [, , ...edits] = BUGS['yields-before-append']!
   const command = await minimalBroker(temporaryFolder(), applying(edits))
   const { out, error } = await samsa([
@@ -95,7 +95,7 @@ test('the stress finds a race, prints its seed, and keeps the files on request',
   expect(out).not.toContain('Hint')
 })
 
-sampledTest(2).each([
+fullTest.each([
   ['pads-segment', /^$/],
   ['absolute-index-offsets', /index file/],
 ])('only a wrong index gets the hint about the index: %s', async (bug, hint) => {
@@ -108,7 +108,7 @@ sampledTest(2).each([
   })
 })
 
-test('grading continues after a failure, and reports each scenario', async () => {
+fullTest('grading continues after a failure, and reports each scenario', async () => {
   const scenarios = {
     fails: async () => new Rule('Add.').expect('The sum', 1, 2),
     passes: async () => undefined,
@@ -179,7 +179,7 @@ test.each([
   expect(malformation(Metadata.response, 4, frame, 0)).toContain(text)
 })
 
-test('Ctrl-C ends brokers that hang, deletes their files, and prints the report', async () => {
+fullTest('Ctrl-C ends brokers that hang, deletes their files, and prints the report', async () => {
   const script =
     'console.log(`node=${process.pid}=${process.env.DATA_DIR}`); setInterval(() => {}, 1000)'
   const nodes: string[][] = []
@@ -220,7 +220,7 @@ fullTest('--through 1 continues after a failure, and prints a line for each scen
   expect(results.join()).toMatch(/FAILED broker-1.*PASSED broker-1/)
 })
 
-test('a failed check exits with 1 even if the reader of its report is gone', async () => {
+fullTest('a failed check exits with 1 even if the reader of its report is gone', async () => {
   const out = () => expect.fail('On a closed pipe, this write would exit with 0')
   for (const format of [[], ['--json']]) {
     const words = ['check', 'broker-1', ...format, '--', process.execPath, '-e', '']

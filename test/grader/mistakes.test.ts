@@ -66,7 +66,7 @@ fullTest('names a mistyped output topic, and does not blame the commit', async (
   expect(message).not.toContain('committed')
 })
 
-test('names the lanes of the timeline after the instances, as the messages do', async () => {
+fullTest('names the lanes of the timeline after the instances, as the messages do', async () => {
   const body = `await send('invoices', { key, value })`
   const { timeline } = await reportOf('at-least-once', consuming('orders', body))
   const { lanes, events } = documentOf(timeline).timelines[0]!
@@ -74,7 +74,7 @@ test('names the lanes of the timeline after the instances, as the messages do', 
   expect(events.find(({ kind }) => kind === 'delivery')?.group).toBe('invoicing')
 })
 
-test('names a mistyped input topic', async () => {
+fullTest('names a mistyped input topic', async () => {
   const script = `${consuming('order', '')}; console.log('idle')`
   const { message } = await reportOf('at-least-once', script)
   expect(message).toContain('the topic order, but the task names orders')

@@ -234,7 +234,7 @@ describe.each([
     expect(server.told).toEqual(['closed'])
   })
 
-  test('a blocked sender is closed when its peer closes without reading', async () => {
+  fullTest('a blocked sender is closed when its peer closes without reading', async () => {
     await connect()
     client.socket!.pause()
     let sent = 0

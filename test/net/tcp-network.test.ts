@@ -18,7 +18,7 @@ import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { FakeRegion } from './fake-region.ts'
 import { request } from './kit.ts'
 import { counter } from '../support/counter.ts'
-import { fullTest, sampledTest } from '../support/full-test.ts'
+import { fullTest } from '../support/full-test.ts'
 import { sampleSize } from '../support/sample.ts'
 
 const LOOPBACK = { host: '127.0.0.1', port: 0 }
@@ -138,7 +138,7 @@ describe.each(['scratch', 'data'] as const)('a TCP listener in %s read mode', (r
   })
 })
 
-sampledTest(2).each([
+fullTest.each([
   ['at once', false],
   ['in the background', true],
 ])(

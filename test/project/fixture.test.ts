@@ -105,7 +105,7 @@ test("createTopic accepts the project's layout, and no other", async () => {
   expect(Object.keys(await layouts(kafka)).toSorted()).toEqual(['orders', 'payments'])
 })
 
-test.each([
+sampledTest(3).each([
   ['{ records: [{ key: a, value: { id: 5 } }] }', { partitions: 3, config: COMPACT }, [{ id: 5 }]],
   ['6', { partitions: 6, config: COMPACT }, []],
   [
@@ -152,7 +152,7 @@ test("a test's setting wins over the project's in another unit", async () => {
   await expect.poll(() => kafka.records('t'), { timeout: 60_000 }).toEqual([])
 })
 
-test('a reset deletes topics, although the project forbids that to clients', async () => {
+fullTest('a reset deletes topics, although the project forbids that to clients', async () => {
   const kafka = await started({
     project: folderWith({ 'samsa.yaml': 'set: { delete.topic.enable: false }' }),
   })

@@ -15,6 +15,7 @@ import { startKafka } from '../../src/testing/index.ts'
 import { repository } from '../cli/project/harness.ts'
 import { Docker, withClient } from '../docker-api/docker-client.ts'
 import { sampledTest } from '../support/full-test.ts'
+import { sampleAt } from '../support/sample-at.ts'
 import { samsaProgram } from '../support/samsa-process.ts'
 
 const EXAMPLES = path.resolve('test/project/examples')
@@ -161,19 +162,24 @@ const withSeed = (folder: string) => ({ seed: path.join(folder, 'seed') })
 const OF_IMAGE = { shop: { like: '3.9' }, secured: { like: '3.9' } }
 const ALL = Object.keys(STRUCTURE)
 
-describe.each([
-  ['samsa start', start, [STRUCTURE, SAMPLE_DATA, OPERATION], ALL],
-  ['samsa run', run(), [STRUCTURE, OPERATION], ALL],
-  ['samsa run --seed', run('--seed', 'seed'), [STRUCTURE, SAMPLE_DATA], ['shop']],
-  ['samsa run --no-project', run('--no-project'), [], ['shop']],
-  ['samsa embed', embed(), [STRUCTURE], ALL],
-  ['samsa embed --no-project', embed('--no-project'), [], ['shop']],
-  ['the fixture', fixture(), [STRUCTURE], ALL],
-  ['the fixture with a seed', fixture(withSeed), [STRUCTURE, SAMPLE_DATA], ['shop']],
-  ['the fixture with project: false', fixture(() => ({ project: false })), [], ['shop']],
-  ['a container', container, [OF_IMAGE], ['shop', 'secured']],
-  ['@EmbeddedKafka', embeddedKafka, [], ['shop', 'secured']],
-])('%s', (_, open, parts, names) => {
+describe.each(
+  sampleAt(
+    [0, 1, 6, 9],
+    [
+      ['samsa start', start, [STRUCTURE, SAMPLE_DATA, OPERATION], ALL],
+      ['samsa run', run(), [STRUCTURE, OPERATION], ALL],
+      ['samsa run --seed', run('--seed', 'seed'), [STRUCTURE, SAMPLE_DATA], ['shop']],
+      ['samsa run --no-project', run('--no-project'), [], ['shop']],
+      ['samsa embed', embed(), [STRUCTURE], ALL],
+      ['samsa embed --no-project', embed('--no-project'), [], ['shop']],
+      ['the fixture', fixture(), [STRUCTURE], ALL],
+      ['the fixture with a seed', fixture(withSeed), [STRUCTURE, SAMPLE_DATA], ['shop']],
+      ['the fixture with project: false', fixture(() => ({ project: false })), [], ['shop']],
+      ['a container', container, [OF_IMAGE], ['shop', 'secured']],
+      ['@EmbeddedKafka', embeddedKafka, [], ['shop', 'secured']],
+    ],
+  ),
+)('%s', (_, open, parts, names) => {
   sampledTest(3).each(names)('follows the rule in the project %s', async (name) => {
     const expected = Object.assign({}, NOTHING, ...parts.map((part) => part[name]))
     expect(await observe(await open(path.join(EXAMPLES, name)))).toEqual(expected)

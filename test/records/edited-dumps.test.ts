@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { idPrefix } from '../../src/addons/registry/serde/wire.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
-import { sampledTest } from '../support/full-test.ts'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { type Bench, startBench } from './bench.ts'
 import { WAYS_IN } from './ways-in.ts'
 import { WAYS_OUT } from './ways-out.ts'
@@ -61,7 +61,7 @@ sampledTest(3).each([
   }
 })
 
-test.each(['consume --json', 'samsa export', "the console's decoded JSON Lines"])(
+sampledTest(3).each(['consume --json', 'samsa export', "the console's decoded JSON Lines"])(
   'a null that its schema has encoded survives %s',
   async (wayOut) => {
     const shape = { partitions: 1, key: 'maybe.avsc', value: 'maybe.avsc' } as const
@@ -76,7 +76,7 @@ test.each(['consume --json', 'samsa export', "the console's decoded JSON Lines"]
   },
 )
 
-test.each([
+sampledTest(2).each([
   ['maybe.avsc', '00'],
   ['id.avsc', null],
 ] as const)('a null that names %s is encoded only if that accepts it', async (value, bytes) => {
@@ -93,33 +93,36 @@ test.each([
   }
 })
 
-test("an export warns of keys that fit no hash, if their schema is another topic's", async () => {
-  const source = await bench.create({ partitions: 3, key: 'text.avsc' })
-  await produce(
-    source.topic,
-    Array.from({ length: 12 }, (_, i) => ({ key: `u${i}`, value: 'v' })),
-  )
-  const { topic } = await bench.create({ partitions: 3 })
-  const dump = await dumpOf(source.topic)
-  await produce(topic, dump)
-  expect((await bench.samsa(['export', '/out', '-t', topic])).error).not.toMatch(/hashes/)
+fullTest(
+  "an export warns of keys that fit no hash, if their schema is another topic's",
+  async () => {
+    const source = await bench.create({ partitions: 3, key: 'text.avsc' })
+    await produce(
+      source.topic,
+      Array.from({ length: 12 }, (_, i) => ({ key: `u${i}`, value: 'v' })),
+    )
+    const { topic } = await bench.create({ partitions: 3 })
+    const dump = await dumpOf(source.topic)
+    await produce(topic, dump)
+    expect((await bench.samsa(['export', '/out', '-t', topic])).error).not.toMatch(/hashes/)
 
-  await produce(
-    topic,
-    dump.map((line) => ({ ...line, key: `masked-${String(line['key'])}` })),
-  )
-  const { error, fs } = await bench.samsa(['export', '/out', '-t', topic])
-  expect(oneLine(error)).toMatch(/None of the hashes.*set the topic's partitioner/)
-  const paths = ['seed.yaml', `records/${topic}.jsonl`, `schemas/${source.topic}-key.v1.avsc`]
-  const seed = Object.fromEntries(
-    paths.map((path) => [path, Buffer.from(readFile(fs, `/out/${path}`)).toString()]),
-  )
-  seed['seed.yaml'] = seed['seed.yaml'].replace(`${topic}:`, '$&\n    partitioner: murmur2')
-  other = await startBench()
-  await other.register('first', 'flag.avsc')
-  expect(await other.samsa(['seed', '/seed'], { seed })).toMatchObject({ code: 0 })
-  expect(await other.records(topic)).toHaveLength(24)
-})
+    await produce(
+      topic,
+      dump.map((line) => ({ ...line, key: `masked-${String(line['key'])}` })),
+    )
+    const { error, fs } = await bench.samsa(['export', '/out', '-t', topic])
+    expect(oneLine(error)).toMatch(/None of the hashes.*set the topic's partitioner/)
+    const paths = ['seed.yaml', `records/${topic}.jsonl`, `schemas/${source.topic}-key.v1.avsc`]
+    const seed = Object.fromEntries(
+      paths.map((path) => [path, Buffer.from(readFile(fs, `/out/${path}`)).toString()]),
+    )
+    seed['seed.yaml'] = seed['seed.yaml'].replace(`${topic}:`, '$&\n    partitioner: murmur2')
+    other = await startBench()
+    await other.register('first', 'flag.avsc')
+    expect(await other.samsa(['seed', '/seed'], { seed })).toMatchObject({ code: 0 })
+    expect(await other.records(topic)).toHaveLength(24)
+  },
+)
 
 test.each([
   ['--json', '{"key":"ann","value":"v"}', 'give the record "keySchema": null.'],

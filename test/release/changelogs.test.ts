@@ -10,7 +10,7 @@ import { topologyOf } from './shop-application.ts'
 /** The number of records that the release wrote to `out`. */
 const OLD_RESULTS = 6
 
-sampledTest(7).each(releasesWith('changelogs'))(
+sampledTest(14).each(releasesWith('changelogs'))(
   'counts, windows, sessions, joins and foreign-key joins keep their state (%s)',
   async (commit) => {
     const { start } = notesOf(commit, 'changelogs')

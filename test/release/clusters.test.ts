@@ -61,7 +61,7 @@ async function expectValues(links: Links, topic: string, expected: string[][]): 
   }
 }
 
-sampledTest(5).each(releasesWith('cluster'))(
+sampledTest(15).each(releasesWith('cluster'))(
   'three killed nodes keep their transactions and abort the open one (%s)',
   async (commit) => {
     const { bench, contents, links } = found(`${commit}/cluster`)

@@ -4,7 +4,8 @@ import path from 'node:path'
 import * as streams from 'samsa/streams'
 import { describe, expect, test } from 'vitest'
 import { run } from '../support/command-line.ts'
-import { sampledTest } from '../support/full-test.ts'
+import { fullTest } from '../support/full-test.ts'
+import { sampleAt } from '../support/sample-at.ts'
 import { clickIn, OPTIONS, topologyOf } from './exactly-once-application.ts'
 import { recordedPath, releasesWith } from './recorded.ts'
 import { openStreamsData } from './resume-streams.ts'
@@ -13,7 +14,7 @@ const COMMITS = '__consumer_offsets-0/00000000000000000000.log'
 /** Later releases commit with sequence 0. */
 const WITH_SEQUENCE_MINUS_ONE = 'e33d545c'
 
-sampledTest(2).each(releasesWith('crashed-streams'))(
+fullTest.each(releasesWith('crashed-streams'))(
   'an application with default options counts the records of open transactions once (%s)',
   async (commit) => {
     const { warnings, resume, produce, read } = await openStreamsData(commit, 'crashed-streams')
@@ -25,7 +26,7 @@ sampledTest(2).each(releasesWith('crashed-streams'))(
   },
 )
 
-describe.each(releasesWith('exactly-once'))('%s', (commit) => {
+describe.each(sampleAt([0], releasesWith('exactly-once')))('%s', (commit) => {
   test('an application continues after its old commits, which stay unchanged and valid', async () => {
     const opened = await openStreamsData(commit, 'exactly-once')
     const { dataDir, broker, warnings, resume, produce, read } = opened

@@ -4,6 +4,7 @@ import path from 'node:path'
 import { startKafka } from 'samsa/testing'
 import { expect, test } from 'vitest'
 import { begin, run } from '../support/command-line.ts'
+import { sampledTest } from '../support/full-test.ts'
 import { recordedPath, releasesWith, scratchCopy } from './recorded.ts'
 
 /** This release has a seed of its own, which 6f18e020/seed.test.ts tests. */
@@ -45,22 +46,21 @@ test('produce repeats generated records, and consume filters them', async () => 
   expect(await consumed('readings', '--filter', 'east', ...target)).toHaveLength(2)
 })
 
-test.each(releasesWith('interrupted').filter((commit) => commit !== WITHOUT_GENERATED_RECORDS))(
-  'generating that %s left unfinished resumes without gaps or duplicates',
-  async (commit) => {
-    const seed = recordedPath(commit, 'seed')
-    const data = scratchCopy(commit, 'interrupted/data')
-    const { context, ended } = begin(['start', '--seed', seed, '--data-dir', data, '--port', '0'])
-    try {
-      const ready = /\] started[\s\S]*?(localhost:\d+)/
-      await expect.poll(() => context.printed.out, { timeout: 100_000 }).toMatch(ready)
-      const target = ['-b', ready.exec(context.printed.out)![1]!]
-      const records = await consumed('readings', '--json', ...target)
-      expect(records.map(({ key }) => key)).toEqual(KEYS)
-      expect(await run(['groups', 'list', ...target])).not.toContain('_samsa-seeding')
-    } finally {
-      context.signal('SIGTERM')
-      expect(await ended).toBe(0)
-    }
-  },
-)
+sampledTest(2).each(
+  releasesWith('interrupted').filter((commit) => commit !== WITHOUT_GENERATED_RECORDS),
+)('generating that %s left unfinished resumes without gaps or duplicates', async (commit) => {
+  const seed = recordedPath(commit, 'seed')
+  const data = scratchCopy(commit, 'interrupted/data')
+  const { context, ended } = begin(['start', '--seed', seed, '--data-dir', data, '--port', '0'])
+  try {
+    const ready = /\] started[\s\S]*?(localhost:\d+)/
+    await expect.poll(() => context.printed.out, { timeout: 100_000 }).toMatch(ready)
+    const target = ['-b', ready.exec(context.printed.out)![1]!]
+    const records = await consumed('readings', '--json', ...target)
+    expect(records.map(({ key }) => key)).toEqual(KEYS)
+    expect(await run(['groups', 'list', ...target])).not.toContain('_samsa-seeding')
+  } finally {
+    context.signal('SIGTERM')
+    expect(await ended).toBe(0)
+  }
+})

@@ -65,7 +65,7 @@ describe.each(releasesWith('project'))('%s', (commit) => {
     expect(existsSync(`${root}/samsa-data/.samsa-address`)).toBe(false)
   })
 
-  test('a reset that is killed at any step loses no ID when it is repeated', async () => {
+  fullTest('a reset that is killed at any step loses no ID when it is repeated', async () => {
     const outcomes = new Set<string>()
     for (let steps = 0, isDone = false; !isDone; steps++) {
       const context = fakeContext()

@@ -1,6 +1,7 @@
 // The stream times in the offset metadata of samsa/streams. See write-stream-times.ts.
 import * as streams from 'samsa/streams'
 import { expect, test } from 'vitest'
+import { sampledTest } from '../support/full-test.ts'
 import { releasesWith } from './recorded.ts'
 import { openStreamsData } from './resume-streams.ts'
 import { TIMES, topologyOf } from './times-application.ts'
@@ -19,7 +20,7 @@ async function resumed(commit) {
   return data
 }
 
-test.each(releasesWith('times').filter((commit) => !DEFERRING.includes(commit)))(
+sampledTest(3).each(releasesWith('times').filter((commit) => !DEFERRING.includes(commit)))(
   'an application continues from an old and from a future stream time (%s)',
   async (commit) => {
     const { read, warnings } = await resumed(commit)

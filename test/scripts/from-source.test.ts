@@ -6,6 +6,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 import { nameAndVersion } from '../../src/cli/shared/version.ts'
+import { fullTest } from '../support/full-test.ts'
 import { root } from '../support/source-tree.ts'
 import { localEnvironment } from '../support/subprocess.ts'
 
@@ -22,7 +23,7 @@ test('prints commands that work in any folder', async () => {
   expect(execSync(`${program} --version`, OPTIONS)).toBe(`${nameAndVersion()}\n`)
 })
 
-test('a stack trace has the lines of the source', async () => {
+fullTest('a stack trace has the lines of the source', async () => {
   const tracing = preload(`
     const { write } = process.stdout
     process.stdout.write = (...all) => (console.trace(), write.apply(process.stdout, all))`)
@@ -32,7 +33,7 @@ test('a stack trace has the lines of the source', async () => {
   expect(source[Number(line) - 1], stderr).toContain('nameAndVersion()')
 })
 
-test("further processes get Node's options, except those of the inspector", async () => {
+fullTest("further processes get Node's options, except those of the inspector", async () => {
   const reporting = preload(`process.on('exit', () => console.error(process.execArgv.join(' ')))`)
   const inspector = ['--inspect-port', '0', '--inspect-publish-uid=http']
   const { stderr } = await run(...inspector, '--no-warnings', reporting, SCRIPT, '--version')

@@ -5,6 +5,7 @@ import path from 'node:path'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { inspectExecutable } from '../../scripts/release/executable.ts'
 import { checkNodeBinary, selectNodeBinary } from '../../scripts/release/node-binary.ts'
+import { fullTest } from '../support/full-test.ts'
 
 const folder = mkdtempSync(path.join(tmpdir(), 'samsa-node-'))
 writeFileSync(path.join(folder, 'LICENSE'), 'Node.js is licensed for use as follows')
@@ -100,7 +101,7 @@ test.each([
   },
 )
 
-test('recognizes the Node that runs the tests', () => {
+fullTest('recognizes the Node that runs the tests', () => {
   const { platform, arch, execPath } = process
   const found = inspectExecutable(readFileSync(execPath))
   // A universal binary of macOS holds several executables, and a release does not accept it.

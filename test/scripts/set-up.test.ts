@@ -236,7 +236,7 @@ describe('a built clone after npm prune --omit=dev', () => {
     remove('node_modules/tool/package.json')
   })
 
-  test('starts without an installation', async () => {
+  fullTest('starts without an installation', async () => {
     expect(await npm('start').result).toEqual({ exitCode: 0, out: "old [ 'start' ]\n", error: '' })
     expect(steps()).toEqual([])
   })
@@ -296,7 +296,7 @@ describe('npm start', () => {
     expect(fs.existsSync(path.join(root, '.cache'))).toBe(false)
   })
 
-  test('runs the new code after an edit in its own process, without installing', async () => {
+  fullTest('runs the new code after an edit in its own process, without installing', async () => {
     install()
     await npm('start').result
     write('src/main.js', 'console.log(process.pid); process.exitCode = 3')
@@ -305,7 +305,7 @@ describe('npm start', () => {
     expect(steps()).toEqual(['build', 'build'])
   })
 
-  sampledTest(2).each([
+  fullTest.each([
     ['install', 'installation', ['install', 'install', 'build']],
     ['build', 'build', ['install', 'build', 'build']],
   ])('starts no broker if the %s step fails, and repeats it', async (step, name, expected) => {
@@ -461,20 +461,17 @@ describe('npm test', () => {
 })
 
 describe('two commands', () => {
-  sampledTest(2).each(['install', 'build'])(
-    'take turns if one arrives during the %s',
-    async (step) => {
-      write(`${step}.pauses`, '')
-      const first = npm('test')
-      await first.printed(`in ${step}`)
-      const second = npm('start')
-      await second.printed(`samsa: waiting for process ${first.child.pid},`)
-      remove(`${step}.pauses`)
-      expect((await first.result).exitCode).toBe(0)
-      expect((await second.result).out).toBe("old [ 'start' ]\n")
-      expect(steps()).toEqual(['install', 'build'])
-    },
-  )
+  fullTest.each(['install', 'build'])('take turns if one arrives during the %s', async (step) => {
+    write(`${step}.pauses`, '')
+    const first = npm('test')
+    await first.printed(`in ${step}`)
+    const second = npm('start')
+    await second.printed(`samsa: waiting for process ${first.child.pid},`)
+    remove(`${step}.pauses`)
+    expect((await first.result).exitCode).toBe(0)
+    expect((await second.result).out).toBe("old [ 'start' ]\n")
+    expect(steps()).toEqual(['install', 'build'])
+  })
 
   fullTest('set up once if they start together after a killed one', async () => {
     write(`.cache/set-up/${spawnSync(process.execPath, ['--version']).pid}`, '')

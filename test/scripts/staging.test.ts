@@ -5,6 +5,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { beforeEach, expect, test } from 'vitest'
 import { isReplacing, recover } from '../../scripts/staging.mjs'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { skipWithout } from '../support/platform.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
 import { localEnvironment } from '../support/subprocess.ts'
@@ -63,7 +64,7 @@ function replace(beforeRename = '', beforeReplace = '') {
   return spawnSync(process.execPath, words, { cwd: root, encoding: 'utf8' })
 }
 
-test.each([
+sampledTest(2).each([
   ['renames work', ''],
   ['dist/ cannot be renamed', `if (count === 1) ${REFUSE}`],
   ['the new folder cannot be renamed', `if (count === 2) ${REFUSE}`],
@@ -74,7 +75,7 @@ test.each([
   expect(filesIn('.cache')).toEqual({})
 })
 
-test.each([
+sampledTest(2).each([
   ['an error', 'process.exit(1)'],
   ['a kill', KILL],
 ])('keeps dist/ after %s during the build', (_, beforeReplace) => {
@@ -118,7 +119,7 @@ test('leaves the folder of a running process alone', () => {
   expect(Object.keys(filesIn('.cache'))).toHaveLength(1)
 })
 
-test('the real build keeps dist/ if it fails', () => {
+fullTest('the real build keeps dist/ if it fails', () => {
   for (const name of ['bin', 'scripts']) fs.cpSync(name, path.join(root, name), { recursive: true })
   const wat = 'protocol/records/compression/blocks.wat'
   writeAll(root, { 'package.json': '{}', 'src/index.ts': '', [wat]: fs.readFileSync(wat, 'utf8') })

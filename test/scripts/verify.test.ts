@@ -10,7 +10,7 @@ import { Inputs, isNpmTestOnly, matchesAny } from '../../scripts/verify-inputs.t
 import { NPM_TEST_ONLY, STAGES } from '../../scripts/verify-stages.ts'
 import { AREAS } from '../../scripts/verify-stages/areas.ts'
 import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
-import { fullTest } from '../support/full-test.ts'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { localEnvironment } from '../support/subprocess.ts'
 
 describe('the stage table', () => {
@@ -48,7 +48,7 @@ describe('the stage table', () => {
     expect(patterns.filter(isStale)).toEqual([])
   })
 
-  test.for([
+  sampledTest(3).for([
     ['src/addons/streams/record-cache.ts', 'lab'],
     ['src/simulation/simulation.ts', 'sim'],
     ['storage/log/log.ts', 'sim'],
@@ -130,7 +130,7 @@ describe('the runner', () => {
     git(...who, '-c', 'commit.gpgsign=no', 'commit', '-qm', 'change')
   }
 
-  test('--changed selects stages by new, modified and committed files', () => {
+  fullTest('--changed selects stages by new, modified and committed files', () => {
     write('src/one/new.ts')
     expect(names('--changed')).toEqual(['one'])
     commit()
@@ -155,7 +155,7 @@ describe('the runner', () => {
     expect(verify('--list').stdout).toMatch(/^first: .*\n {2}one .*\n {2}two .*\nlast: /)
   })
 
-  test('the list shows the last duration on this machine, or else a typical one', () => {
+  fullTest('the list shows the last duration on this machine, or else a typical one', () => {
     const typical = { 'one --short': 30, 'two --short': 20, three: 61 }
     write('scripts/verify-stages/typical-seconds.json', JSON.stringify(typical))
     const times = (words) => verify(`--list ${words}`).stdout.match(/[~>]?\d:\d\d/g)

@@ -15,6 +15,7 @@ import { parseJwt, unsecuredToken } from '../../src/security/jwt.ts'
 import { ownCertificates } from '../../src/security/local-ca.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
 import { stablePort } from '../support/port.ts'
+import { sampleAt } from '../support/sample-at.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
 import { clusterPort, startCommand } from './running-command.ts'
 import { fullTest, sampledTest } from '../support/full-test.ts'
@@ -87,7 +88,7 @@ async function logIn(broker, login = loginWith({ username: 'ann' }), token = sig
   return 'accepted'
 }
 
-sampledTest(3).each([
+sampledTest(4).each([
   ['/keys', TRUST, {}],
   ['/moved', TRUST, {}],
   ['/keys', '', { KAFKA_OPTS: '-Xmx1g -Djavax.net.ssl.trustStore=ca.pem' }],
@@ -179,15 +180,18 @@ async function silentProvider() {
 
 const stopTest = test.skipIf(process.platform === 'win32')
 
-stopTest.each(['', TRUST])('a stop ends a JWKS download with the options %j', async (options) => {
-  const { url, called } = await silentProvider()
-  const broker = await start(BROKER, options, keysAt(url))
-  const login = logIn(broker).catch(() => 'disconnected')
-  await called
-  await broker.stop()
-  expect(broker.printed()).toMatch(/shut down completed\n$/)
-  expect(await login).toBe('disconnected')
-})
+stopTest.each(sampleAt([1], ['', TRUST]))(
+  'a stop ends a JWKS download with the options %j',
+  async (options) => {
+    const { url, called } = await silentProvider()
+    const broker = await start(BROKER, options, keysAt(url))
+    const login = logIn(broker).catch(() => 'disconnected')
+    await called
+    await broker.stop()
+    expect(broker.printed()).toMatch(/shut down completed\n$/)
+    expect(await login).toBe('disconnected')
+  },
+)
 
 stopTest("a stop ends the request for a node's own token", async () => {
   const { url, called } = await silentProvider()

@@ -14,7 +14,7 @@ const read = (name) => readFileSync(new URL(`stores/${name}`, import.meta.url))
 const PASSWORDS = { store: 'changeit', key: null }
 
 describe('reading key stores and trust stores', () => {
-  test.each([
+  sampledTest(4).each([
     ['new.p12', PASSWORDS],
     ['old.p12', PASSWORDS],
     ['ec.p12', PASSWORDS],

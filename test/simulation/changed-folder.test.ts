@@ -6,7 +6,7 @@ import { playChangedFolder } from './changed-folder.ts'
 /** All nodes are killed before they have checkpointed a high watermark. */
 const EARLY_KILL = 98
 
-test.each([...seedsOf(1, 40), EARLY_KILL])(
+test.each([...seedsOf(1, 40, 2), EARLY_KILL])(
   'seed %i: a changed folder loses no record in silence',
   async (seed) => {
     const { failure, timeline } = await playChangedFolder(seed)

@@ -25,7 +25,10 @@ test('accepts a reused sequence number that is appended after the producer was f
   expect((await playShortRun(7_310_453, scene)).failure).toBeUndefined()
 })
 
-test('a leader that returns accepts the batch after one that it had failed to verify', async () => {
-  const scene = scenes.find(({ name }) => name === 'transactions')
-  expect((await playShortRun(44, scene)).failure).toBeUndefined()
-})
+fullTest(
+  'a leader that returns accepts the batch after one that it had failed to verify',
+  async () => {
+    const scene = scenes.find(({ name }) => name === 'transactions')
+    expect((await playShortRun(44, scene)).failure).toBeUndefined()
+  },
+)

@@ -25,7 +25,7 @@ import { startKafka, type TestKafka } from '../../src/testing/index.ts'
 import { remoteKafka } from '../../src/testing/remote.ts'
 import { commitOffset } from './commit-offset.ts'
 import { closeAll, connect, recordOf } from './hazards/clients.ts'
-import { fullTest } from '../support/full-test.ts'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 
 const PATIENT = { timeoutMs: 20_000 }
 
@@ -118,7 +118,7 @@ test('reports a consumer that is stuck on a record, until it commits the record'
   await untilFound([])
 })
 
-test('does not report the retries that a fault causes', async () => {
+fullTest('does not report the retries that a fault causes', async () => {
   await kafka.produce('orders', 'a')
   await kafka.createTopic('invoices')
   const producer = clientOf(kafka).producer({
@@ -159,7 +159,7 @@ fullTest(
   },
 )
 
-test.each([
+sampledTest(2).each([
   ['commit-one-behind', ['0', '1', '2']],
   ['commit-moved-back', ['3', '1', '2']],
 ])('reports %s to the round, and not as a finding', async (kind, offsets) => {

@@ -16,8 +16,9 @@ import { batchOf, START_TIME } from '../../../src/simulation/clients/batches.ts'
 import { startClient } from '../../../src/simulation/clients/client-process.ts'
 import { Cluster } from '../../../src/simulation/cluster.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
-test.each(['delete', 'compact'])(
+sampledTest(2).each(['delete', 'compact'])(
   'the tables match the files after every event, and lookups match the broker (%s)',
   async (policy) => {
     const cluster = new Cluster({ nodes: 1 })
@@ -123,7 +124,7 @@ describe('a torn write on the only replica', () => {
     expect(story.join()).toContain('truncated the segment at position 74')
   })
 
-  test.each<Record<string, string>>([
+  sampledTest(2).each<Record<string, string>>([
     { 'flush.messages': '1' },
     { 'internal.segment.bytes': '100' },
   ])('does not affect a batch that was flushed because of %j', async (settings) => {

@@ -100,7 +100,7 @@ const NO_FOCUS = {
   selected: undefined,
 }
 
-sampledTest(2).each([
+fullTest.each([
   ['17', 3, 'shop', 'overtaken'],
   ['14', 5, 'pool', 'missed'],
 ] as const)('lesson %s folds no record with a mark', async (lesson, done, group, outcome) => {
@@ -152,7 +152,7 @@ test('a deleted segment leaves an outline with its size, from its deletion until
   expect(recording.removedSince(before).records.size).toBe(0)
 })
 
-sampledTest(3).each([0, 73, 200, 218, 219, 400])(
+sampledTest(6).each([0, 73, 200, 218, 219, 400])(
   'with retention.bytes=%i, the broker deletes exactly the segments that are marked',
   async (limit) => {
     const { view, act, pass } = await lessonAfter('05', 1)
@@ -193,7 +193,7 @@ test('compaction leaves outlines of records, and keys keep their numbers', async
   ])
 })
 
-test.each(['', ' with the consumer protocol'])(
+sampledTest(2).each(['', ' with the consumer protocol'])(
   'the session of a crashed consumer ends when its countdown does%s',
   async (protocol) => {
     const { lab, view, act, pass } = await lessonAfter('03', 0)
@@ -344,7 +344,7 @@ test('lesson 11 explains a response that has arrived, and rejects a second coffe
   ])
 })
 
-test.each([
+sampledTest(3).each([
   [0, ['write "coffee" with acks=1', 'write "coffee" with acks=1', DROP]],
   [0, ['write "coffee" with acks=1', DROP, DROP]],
   [1, ['write "tea" with acks=1', 'write "tea"', DROP]],
@@ -359,7 +359,7 @@ test.each([
   expect(obstacleOf(steps[done], truths, view)).toMatch(/in the log \d times.*Restart/)
 })
 
-test.each([
+sampledTest(2).each([
   ['21', 'write "tea" with acks=1', /acks=all.*one too many. Restart/],
   ['13', 'add a consumer to shop', /already read “coffee”. Restart/],
 ])('in step 2 of lesson %s, the first hint after %j is to restart', async (number, line, hint) => {
@@ -381,7 +381,7 @@ sampledTest(5).each([
   expect(hint).toMatch(/Restart this step/)
 })
 
-test('a shrinking lag counts as progress before its check is true', async () => {
+fullTest('a shrinking lag counts as progress before its check is true', async () => {
   const { view, act, pass } = await lessonAfter('13', 1)
   const checks = ['group shop has a lag of 0 or less']
   await act('add a consumer to shop, 2000 ms per record')
@@ -392,7 +392,7 @@ test('a shrinking lag counts as progress before its check is true', async () => 
 
 const each = (...values: string[]) => values.map((value) => `write "${value}"`)
 
-sampledTest(6).each([
+sampledTest(12).each([
   [
     '05',
     0,

@@ -52,7 +52,7 @@ fullTest(
   },
 )
 
-test('a seek in one partition does not move the others', async () => {
+fullTest('a seek in one partition does not move the others', async () => {
   const { act, ann } = await withConsumer('never commit', '3 partitions')
   await act('seek a consumer in group readers to offset 0 in orders-1')
   expect(ann().seen).toHaveLength(4)

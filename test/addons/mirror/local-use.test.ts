@@ -8,7 +8,7 @@ import { buildBatch } from '../../../protocol/records/index.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, produceDraft, createTopic, fetchDraft, fetched } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
@@ -60,19 +60,22 @@ async function setUp() {
   return { bench, there, producer, writeInTransaction }
 }
 
-test('a group that passed an abort marker of the mirror is moved back and stays local', async () => {
-  const { bench, there, producer, writeInTransaction } = await setUp()
-  commit(there, 'app', 't', 1)
-  writeInTransaction('open')
-  await bench.once()
-  expect(await bench.served(consume)).toEqual([])
-  producer.end(true)
-  commit(there, 'app', 't', 3)
-  expect((await bench.once()).printed()).toContain('Group app was moved back there from 3')
-  expect(await bench.served(consume)).toEqual(['open'])
-})
+fullTest(
+  'a group that passed an abort marker of the mirror is moved back and stays local',
+  async () => {
+    const { bench, there, producer, writeInTransaction } = await setUp()
+    commit(there, 'app', 't', 1)
+    writeInTransaction('open')
+    await bench.once()
+    expect(await bench.served(consume)).toEqual([])
+    producer.end(true)
+    commit(there, 'app', 't', 3)
+    expect((await bench.once()).printed()).toContain('Group app was moved back there from 3')
+    expect(await bench.served(consume)).toEqual(['open'])
+  },
+)
 
-test('a share group gets a warning only if offsets are replaced', async () => {
+fullTest('a share group gets a warning only if offsets are replaced', async () => {
   const { bench, producer, writeInTransaction } = await setUp()
   writeInTransaction('open')
   await bench.once()
@@ -86,7 +89,7 @@ test('a share group gets a warning only if offsets are replaced', async () => {
   expect((await bench.once()).printed()).not.toContain('WARN')
 })
 
-test('a group that returns to an offset that was copied earlier counts as local', async () => {
+fullTest('a group that returns to an offset that was copied earlier counts as local', async () => {
   const { bench, there } = await setUp()
   for (const offset of [0, 1]) {
     commit(there, 'app', 't', offset)
@@ -135,7 +138,7 @@ test('--once empties the copy of a source that was emptied and has no new record
   expect(await bench.served(read)).toEqual([])
 })
 
-sampledTest(3).each([
+sampledTest(6).each([
   [['--max-size', '1B'], []],
   [
     ['--max-size', '1B'],

@@ -15,6 +15,7 @@ import { clientPort } from '../../../src/simulation/cluster.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { batchesIn, batchOf, codecs, recordsIn, START_TIME } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import {
   append,
@@ -339,19 +340,22 @@ describe('tombstones that the source has removed', () => {
     },
   )
 
-  test('the partition is copied again if they were removed while fetches were failing', async () => {
-    const { bench, hooks, write, cleanTombstones, expectSameLog } = await compactedSource(1000)
-    const run = await bench.follow()
-    hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { reject: 'disconnect' } : null)
-    await bench.pass(1000)
-    write(['deleted', null])
-    await cleanTombstones()
-    hooks.intervene = undefined
-    await bench.pass(5000)
-    await run.stop()
-    await expectSameLog()
-    expect(run.printed().match(/copied again/g)).toHaveLength(1)
-  })
+  fullTest(
+    'the partition is copied again if they were removed while fetches were failing',
+    async () => {
+      const { bench, hooks, write, cleanTombstones, expectSameLog } = await compactedSource(1000)
+      const run = await bench.follow()
+      hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { reject: 'disconnect' } : null)
+      await bench.pass(1000)
+      write(['deleted', null])
+      await cleanTombstones()
+      hooks.intervene = undefined
+      await bench.pass(5000)
+      await run.stop()
+      await expectSameLog()
+      expect(run.printed().match(/copied again/g)).toHaveLength(1)
+    },
+  )
 
   test('any gap causes a new copy if the directory does not record when it was up to date', async () => {
     const { bench, write, compact, expectSameLog } = await compactedSource(HOUR)
@@ -396,7 +400,7 @@ describe('tombstones that the source has removed', () => {
     expect(run.printed()).not.toContain('WARN')
   })
 
-  test('a copy from the log start only warns about them, so that it can finish', async () => {
+  fullTest('a copy from the log start only warns about them, so that it can finish', async () => {
     const { bench, hooks, write, compact } = await compactedSource(0)
     for (const key of ['a', 'b', 'c', 'd']) {
       write([key, 'replaced'])
@@ -442,7 +446,7 @@ test('--max-size fetches and keeps the newest records that fit', async () => {
   await run.stop()
 })
 
-test('copies batches that exceed the fetch size limits, in every partition', async () => {
+fullTest('copies batches that exceed the fetch size limits, in every partition', async () => {
   const { bench, there } = await MirrorHarness.withSource(['message.max.bytes=2000000'])
   createTopic(there, 't', { partitions: 2 })
   for (const partition of [0, 1]) append(there, 't', ['x'.repeat(1_100_000)], partition)

@@ -39,7 +39,7 @@ const endsAt = (cmd, head, code) => ({
 })
 
 describe('the properties of CONNACK', () => {
-  sampledTest(4).each([
+  sampledTest(8).each([
     { assignedClientIdentifier: 'other' },
     { reasonString: 'welcome' },
     { userProperties: { region: 'eu' } },
@@ -108,21 +108,24 @@ describe('the properties of CONNACK', () => {
     expect(sent(on, 'unsubscribe').map((one) => one.unsubscriptions.length)).toEqual([2, 1])
   })
 
-  test.each([1, 65_535])('Server Keep Alive %i sets only the rate of PINGREQ', async (seconds) => {
-    const on = await run({ properties: { serverKeepAlive: seconds } })
-    await on.pass(10_000)
-    expect(sent(on, 'pingreq').length).toBeGreaterThan(10 / seconds)
-    on.mqtt.isFrozen = true
-    await on.pass(3000)
-    on.mqtt.isFrozen = false
-    await on.pass(5000)
-    expect(on.mqtt.levels).toHaveLength(1)
-    on.mqtt.isFrozen = true
-    await on.pass(25_000)
-    on.mqtt.isFrozen = false
-    await on.pass(20_000)
-    expect(on.mqtt.levels).toHaveLength(2)
-  })
+  sampledTest(2).each([1, 65_535])(
+    'Server Keep Alive %i sets only the rate of PINGREQ',
+    async (seconds) => {
+      const on = await run({ properties: { serverKeepAlive: seconds } })
+      await on.pass(10_000)
+      expect(sent(on, 'pingreq').length).toBeGreaterThan(10 / seconds)
+      on.mqtt.isFrozen = true
+      await on.pass(3000)
+      on.mqtt.isFrozen = false
+      await on.pass(5000)
+      expect(on.mqtt.levels).toHaveLength(1)
+      on.mqtt.isFrozen = true
+      await on.pass(25_000)
+      on.mqtt.isFrozen = false
+      await on.pass(20_000)
+      expect(on.mqtt.levels).toHaveLength(2)
+    },
+  )
 
   test.each([
     [0, 'as soon as the bridge disconnects'],
@@ -246,7 +249,7 @@ describe('the reason codes of DISCONNECT', () => {
     expect(errors(on)).toHaveLength(about === 'filter' ? 1 : 0)
   })
 
-  sampledTest(7).each(CODES)(
+  sampledTest(14).each(CODES)(
     '%i (%s) after PUBLISH is about the %s',
     async (code, _name, about) => {
       const on = await run(endsAt('publish', DISCONNECT, code), [OUT])

@@ -153,7 +153,7 @@ async function prepare(seed) {
   return { world, below, pick, send, waiting, forget: () => (inputs = []) }
 }
 
-test.each(seedsOf(1, 96, 3))('input moves, or a warning says why, with seed %i', async (seed) => {
+test.each(seedsOf(1, 96, 1))('input moves, or a warning says why, with seed %i', async (seed) => {
   const { world, below, pick, send, waiting, forget } = await prepare(seed)
   const history = []
   const check = (isTrue, what) =>

@@ -158,7 +158,7 @@ describe.each([4, 5] as const)('protocol level %i', (version) => {
       return { ...on, publisher }
     }
 
-    test('uses QoS 1 until a client responds to PUBREL for unknown identifiers', async () => {
+    fullTest('uses QoS 1 until a client responds to PUBREL for unknown identifiers', async () => {
       const { resume, pass, publisher, said } = await restarted()
       const reader = await resume('reader', { completes: false })
       await pass(3000)
@@ -172,7 +172,7 @@ describe.each([4, 5] as const)('protocol level %i', (version) => {
       expect(levels(reader)).toEqual(['x with 1', 'y with 2'])
     })
 
-    test.each(['a', '$share/g/a'])(
+    sampledTest(2).each(['a', '$share/g/a'])(
       'delivers %s to a client that disconnects on PUBREL for an unknown identifier',
       async (filter) => {
         const { resume, pass, publisher } = await restarted(filter)

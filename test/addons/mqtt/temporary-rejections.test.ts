@@ -2,6 +2,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { committedOffsets } from '../../../src/client/index.ts'
 import { sampledTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 import type { FakeMqttBroker } from './fake-mqtt-broker.ts'
 import { prepareBridge } from './faulty-bridge.ts'
 
@@ -67,10 +68,10 @@ async function prepare(isFive = true) {
   return { ...on, start, committed, expectComplete }
 }
 
-describe.each(CODES)('%s', (packet, codes) => {
+describe.each(sampleAt([0, 3, 4], CODES))('%s', (packet, codes) => {
   const isFive = packet !== 'CONNACK of 3.1.1'
 
-  sampledTest(2).each(codes)('with code %i at times loses and reorders nothing', async (code) => {
+  sampledTest(8).each(codes)('with code %i at times loses and reorders nothing', async (code) => {
     const on = await prepare(isFive)
     const struck = packet.endsWith('PUBLISH') || packet === 'PUBACK' ? [2, 5, 14] : [1, 2, 4]
     let count = 0
@@ -147,7 +148,7 @@ describe('PUBACK with "quota exceeded"', () => {
   })
 })
 
-test.each([
+sampledTest(3).each([
   [1, true],
   [1, false],
   [2, true],
@@ -163,16 +164,19 @@ test.each([
   await on.expectComplete()
 })
 
-test.each([0x80, 0x83, 0x87, 0x90, 0x99])('PUBACK with code %i is final', async (code) => {
-  const on = await prepare()
-  on.mqtt.reasonOf = (payload) => (payload === '4' ? code : 0)
-  const bridge = on.start()
-  await on.pass(2000)
-  const counts = [on.mqtt.published.length, bridge.traffic().rejected, await on.committed()]
-  expect(counts).toEqual([11, 1, 12])
-})
+sampledTest(3).each([0x80, 0x83, 0x87, 0x90, 0x99])(
+  'PUBACK with code %i is final',
+  async (code) => {
+    const on = await prepare()
+    on.mqtt.reasonOf = (payload) => (payload === '4' ? code : 0)
+    const bridge = on.start()
+    await on.pass(2000)
+    const counts = [on.mqtt.published.length, bridge.traffic().rejected, await on.committed()]
+    expect(counts).toEqual([11, 1, 12])
+  },
+)
 
-test.each([0x80, 0x83, 0x87, 0x8f, 0x9e, 0xa1, 0xa2])(
+sampledTest(4).each([0x80, 0x83, 0x87, 0x8f, 0x9e, 0xa1, 0xa2])(
   'SUBACK with code %i stops the bridge',
   async (code) => {
     const on = await prepare()

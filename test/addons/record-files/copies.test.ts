@@ -8,6 +8,7 @@ import { produce } from '../../../src/client/index.ts'
 import { PARTITIONERS, partitionOfKey } from '../../../src/client/partitioner.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { type Cluster, download, importFile, startCluster } from './copy-harness.ts'
 
@@ -56,7 +57,7 @@ type Ids = Partial<Record<Name, number>>
 const ROUTES = ['pipe', 'file', 'console', 'export', 'seeded dump'] as const
 
 describe.each(ROUTES)('a copy by %s', (route) => {
-  test.each(seedsOf(1, 40, 2))('keeps the meaning of topic %i', async (seed) => {
+  test.each(seedsOf(1, 40, 1))('keeps the meaning of topic %i', async (seed) => {
     const plan = planOf(seed * ROUTES.length + ROUTES.indexOf(route), route)
     const source = await startCluster()
     const target = plan.isSameCluster ? source : await startCluster()
@@ -507,7 +508,7 @@ test('an export says that its seed needs a hash for keys with a schema', async (
 })
 
 describe.each(['consume', 'console'])('a dump by %s', (writer) => {
-  test.each(['pipe', 'file', 'import'])(
+  sampledTest(3).each(['pipe', 'file', 'import'])(
     'is foreign to a %s with only its cluster ID',
     async (way) => {
       const [source, twin] = [await startCluster(), await startCluster()]

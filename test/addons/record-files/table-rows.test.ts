@@ -5,6 +5,7 @@ import { ImportFormatError } from '../../../src/addons/record-files/fields.ts'
 import type { RecordForm } from '../../../src/addons/record-files/form.ts'
 import { fileReader } from '../../../src/addons/record-files/record-file.ts'
 import { TableReader } from '../../../src/addons/record-files/table.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { sampleSize } from '../../support/sample.ts'
 
 const OPTIONS = {
@@ -69,7 +70,7 @@ test('gives the rows of any table, or rejects it and offers options that give th
         load(content, { separator, headerLine: 1, quoting: 'csv', extraRows: 'load' }),
       ).toEqual(expected)
     }),
-    { seed: 1, numRuns: sampleSize(3000) },
+    { seed: 1, numRuns: sampleSize(3000, 100) },
   )
 })
 
@@ -185,12 +186,15 @@ test('treats a line of stars and numbered footnotes as notes', () => {
   expect(load(content, { headerLine: 1, extraRows: 'skip' })).toHaveLength(3)
 })
 
-test.each([100, 101, 150, 1000, 1001, 2500])('never guesses about %i rows of totals', (count) => {
-  const content = `a,b\nx,1\n${'Total,1\n'.repeat(count)}`
-  expect(load(content, {})).toMatchObject({ code: 'totals', line: 3 })
-  expect(load(content, { extraRows: 'load' })).toHaveLength(count + 1)
-  expect(load(content, { extraRows: 'skip' })).toEqual([['x', '1']])
-})
+sampledTest(3).each([100, 101, 150, 1000, 1001, 2500])(
+  'never guesses about %i rows of totals',
+  (count) => {
+    const content = `a,b\nx,1\n${'Total,1\n'.repeat(count)}`
+    expect(load(content, {})).toMatchObject({ code: 'totals', line: 3 })
+    expect(load(content, { extraRows: 'load' })).toHaveLength(count + 1)
+    expect(load(content, { extraRows: 'skip' })).toEqual([['x', '1']])
+  },
+)
 
 test('recognizes totals and comments below a header in another order', () => {
   const content = 'a,b\nx,1\n\uFEFFb,a\n2,y\n# later,\nTotal,3\n'

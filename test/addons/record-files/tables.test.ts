@@ -68,7 +68,7 @@ const ENCODINGS: [RecordForm, (table: string) => Buffer][] = [
   [{ encoding: 'windows-1252' }, (table) => Buffer.from(table.replace('€', '\x80'), 'latin1')],
 ]
 
-sampledTest(2).each([',', ';', '\t', '|'])(
+sampledTest(4).each([',', ';', '\t', '|'])(
   'reads one table with the separator %j, in any encoding and among titles and empty rows',
   async (separator) => {
     const form = {
@@ -112,7 +112,7 @@ test.each<[string, RecordForm?]>([
   expect(await valuesOf(content, form)).toBe(CLEAN)
 })
 
-test.each<[string, RecordForm?]>([
+sampledTest(4).each<[string, RecordForm?]>([
   ['a,b\nx,1\n# later\ny,2'],
   ['# a,b\nx,1\ny,2', { columns: ['a', 'b'] }],
   ['a,b\nx,1\ny,2\n(2 rows)'],
@@ -133,7 +133,7 @@ test.each<[string, RecordForm?]>([
   expect((await valuesByAdvice(content, form))[0]).toBe(CLEAN)
 })
 
-test.each<[string, RecordForm, string[]]>([
+sampledTest(4).each<[string, RecordForm, string[]]>([
   [
     'w,k,n\n1,a,4\n1,Total,4',
     {},
@@ -197,7 +197,7 @@ test.each<[string, RecordForm, string[]]>([
   expect(await valuesByAdvice(content, form)).toEqual(expected)
 })
 
-test.each([
+sampledTest(4).each([
   ['name,land,n\nBP,UK,7\nTotal,France,7', 2],
   ['product,qty\nFloss,1\nMouthwash,1\nToothpaste Total Care,2\n', 3],
   ['test,value,flag\nHDL,52,normal\nLDL,131,high\nTotal cholesterol,212,\n', 3],
@@ -230,7 +230,7 @@ test.each([
   expect((await read(content)).records).toHaveLength(count)
 })
 
-test.each([
+sampledTest(4).each([
   'Staff list,Berlin,\n\nname,team,city\nAnn,Sales,Rome\nBob,Legal,Oslo\n',
   'Staff list,Berlin,\n\nname,team,n\nAnn,Sales,1\nBob,Legal,2\n',
   'name,city,\nAnn,Oslo,vip\nBob,Rome,new\nCy,Bern,old\n',
@@ -246,7 +246,7 @@ test.each([
   expect(await withoutLines(content.replace('\n\n', '\n""\n'))).toBe(expected)
 })
 
-test.each<[string, RecordForm, string]>([
+sampledTest(4).each<[string, RecordForm, string]>([
   ['k,n\na,1\nTotal,1\nc,4\nTotal,5\n', {}, 'looks like a row of totals'],
   ['week,age,n\n1,old,4\n1,Total,4\n', {}, 'The row with "Total" looks like'],
   ['week,age,n\n1,old,4\n1,Total,4\n2,old,6\n,Total,10\n', {}, 'looks like a row of totals'],
@@ -422,7 +422,7 @@ const SCHEMAS = {
   }),
 }
 
-test.each(Object.entries(SCHEMAS))(
+sampledTest(3).each(Object.entries(SCHEMAS))(
   'reads cells for the fields of %s as the options do',
   async (name, schema) => {
     const encoded = async (content: string, options = '') => {

@@ -151,7 +151,7 @@ test('agrees on the records, notices or error of a damaged or misdeclared file',
   )
 })
 
-sampledTest(4).each(WRITERS)('warns if a dump is stored whole (%#)', async (write) => {
+sampledTest(8).each(WRITERS)('warns if a dump is stored whole (%#)', async (write) => {
   const content = write([RECORD])
   for (const format of ['lines', content[0] === '"' ? 'table' : 'values']) {
     const { records, notices } = await read(content, { format })

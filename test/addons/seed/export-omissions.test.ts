@@ -191,7 +191,7 @@ test('refuses a record that is too large for a request once it is decompressed',
   expect(() => checkSize('t', record as ConsumedRecord)).toThrow(/offset 7 of t-0.*--exclude t/)
 })
 
-test('keeps the newest records if older ones are deleted during the export', async () => {
+fullTest('keeps the newest records if older ones are deleted during the export', async () => {
   const { client } = await startSource(['a', 'b', 'c', 'd'].map((value) => ({ value })))
   const options = { maxRecords: 2, warn: () => undefined }
   const [[range]] = await nextRanges(new TopicRequests(client), ['t'], options)

@@ -123,43 +123,40 @@ function randomTopics(random: Random, prefix: string): Record<string, Topic> {
   return Object.fromEntries(entries)
 }
 
-sampledTest(2).each([1, 3])(
-  'resumes after kills at random requests (%i brokers)',
-  async (brokers) => {
-    const target = await startTarget({ brokers })
-    const { client } = target
-    let kills = 0
-    const cases = sampleSize(24)
-    for (let number = 0; number < cases; number++) {
-      const random = seededRandom(number)
-      const topics = randomTopics(random, `case${number}`)
-      const names = Object.keys(topics)
-      const syncMetadata = () => target.started.nodes?.syncMetadata()
-      const seed = await seedOf(topics)
-      const apply = () => target.apply(seed, { keepsRecords: true, syncMetadata })
-      for (let run = 0; run < 3; run++) {
-        let left = randomBelow(random, 14 + 4 * brokers)
-        if (await runUntilKilled(apply, () => left-- === 0, random.float() < 0.5)) kills++
-      }
-      await apply()
-      await syncMetadata()
-      await waitForTopics(client, names, new Set())
-      const expected = names.map((name) => topics[name]!.records.map(({ value }) => value))
-      expect(await exportValues(target, names), `case ${number}`).toEqual(expected)
-      for (const name of names) {
-        const times = (await target.records(name)).map(({ timestamp }) => timestamp)
-        expect(new Set(times)).toEqual(new Set([NOW - 1000]))
-        const keys = ['message.timestamp.type', 'retention.ms']
-        const [{ configs }] = await describeTopicConfigs(client, [name], keys)
-        expect(configs.map(({ value }) => value)).toEqual([topics[name]!.config![keys[0]], '-1'])
-      }
-      expect(await listGroups(client)).toEqual([])
-      await deleteTopics(client, names)
+fullTest.each([1, 3])('resumes after kills at random requests (%i brokers)', async (brokers) => {
+  const target = await startTarget({ brokers })
+  const { client } = target
+  let kills = 0
+  const cases = sampleSize(24)
+  for (let number = 0; number < cases; number++) {
+    const random = seededRandom(number)
+    const topics = randomTopics(random, `case${number}`)
+    const names = Object.keys(topics)
+    const syncMetadata = () => target.started.nodes?.syncMetadata()
+    const seed = await seedOf(topics)
+    const apply = () => target.apply(seed, { keepsRecords: true, syncMetadata })
+    for (let run = 0; run < 3; run++) {
+      let left = randomBelow(random, 14 + 4 * brokers)
+      if (await runUntilKilled(apply, () => left-- === 0, random.float() < 0.5)) kills++
     }
-    expect(kills).toBeGreaterThan(cases)
-    expect(target.warnings).toEqual([])
-  },
-)
+    await apply()
+    await syncMetadata()
+    await waitForTopics(client, names, new Set())
+    const expected = names.map((name) => topics[name]!.records.map(({ value }) => value))
+    expect(await exportValues(target, names), `case ${number}`).toEqual(expected)
+    for (const name of names) {
+      const times = (await target.records(name)).map(({ timestamp }) => timestamp)
+      expect(new Set(times)).toEqual(new Set([NOW - 1000]))
+      const keys = ['message.timestamp.type', 'retention.ms']
+      const [{ configs }] = await describeTopicConfigs(client, [name], keys)
+      expect(configs.map(({ value }) => value)).toEqual([topics[name]!.config![keys[0]], '-1'])
+    }
+    expect(await listGroups(client)).toEqual([])
+    await deleteTopics(client, names)
+  }
+  expect(kills).toBeGreaterThan(cases)
+  expect(target.warnings).toEqual([])
+})
 
 sampledTest(2).each([
   ['write', 'Failed to produce to b-0', true],
@@ -177,7 +174,7 @@ sampledTest(2).each([
   expect(marked).toEqual([false, isMarked, false, isMarked])
 })
 
-test('warns in the order of the topics if only some may be configured', async () => {
+fullTest('warns in the order of the topics if only some may be configured', async () => {
   const target = await startTarget({ config: AUTHORIZER }, { isExternal: true })
   for (const topic of ['a', 'c']) await deny(target, topic, 'alter-configs')
   await deny(target, 'b', 'describe-configs')

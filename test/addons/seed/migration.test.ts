@@ -7,7 +7,7 @@ import { committedOffsets } from '../../../src/client/admin/group-offsets.ts'
 import { TopicRequests } from '../../../src/client/admin/topic-requests.ts'
 import { createTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { produce } from '../../../src/client/index.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { avro, lines, load, startTarget, text } from './harness.ts'
 
 const create = (client, name, numPartitions) =>
@@ -72,7 +72,7 @@ const withGroups = (values, groups = true) =>
     }),
   })
 
-test.each([
+sampledTest(3).each([
   ["the seed's own", ['a', 'b'], { 0: 2 }, { 0: 1 }],
   ["a client's", [], { 0: 0 }, { 0: 0 }],
   ["an earlier seed's", ['c'], {}, {}],

@@ -7,6 +7,7 @@ import { committedOffsets } from '../../../src/client/admin/group-offsets.ts'
 import { deleteGroup } from '../../../src/client/admin/groups.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin/topics.ts'
 import { produce } from '../../../src/client/index.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { AVRO_FILES } from './avro-files.ts'
 import { avro, lines, loadOptions, startTarget } from './harness.ts'
 
@@ -59,7 +60,7 @@ test('it reports the same differences and sets the same offsets', async () => {
   expect(await effectOf(outlined)).toEqual(complete)
 })
 
-test.each([
+sampledTest(3).each([
   ['moved', ['moved']],
   ['keyed', ['keyed']],
   ['generated', ['keyed', 'generated']],
@@ -113,7 +114,7 @@ test.each([
   }
 })
 
-test.each([
+sampledTest(3).each([
   [1, 3, 1, 'it has 3 partitions instead of 1'],
   [1, 3, 3, "the seed's records were written when it had 1 partition"],
   [4, 5, 5, "the seed's records were written when it had 4 partitions"],

@@ -5,6 +5,7 @@ import { changeLines } from '../../../src/addons/seed/report.ts'
 import { commitOffsets, committedOffsets, produce } from '../../../src/client/index.ts'
 import { committedOffsetsAndMetadata } from '../../../src/client/admin/group-offsets.ts'
 import { describeTopicConfigs } from '../../../src/client/admin/configs.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { lines, load, NOW, startTarget, text } from './harness.ts'
 import { runUntilKilled } from './kill.ts'
 import { SHORT_STRIDE } from '../../support/sample.ts'
@@ -59,29 +60,32 @@ function deleteAll({ client }: Target) {
   return client.send(DeleteRecords, { topics: [{ name: 't', partitions }], timeoutMs: 1000 })
 }
 
-test.each([true, false])('resumes after a kill at any request (handled: %s)', async (isHandled) => {
-  const target = await startTarget()
-  let step = 0
-  for (let wasKilled = true; wasKilled; step += SHORT_STRIDE) {
-    let requests = 0
-    wasKilled = await killAt(target, () => requests++ === step, isHandled)
-    await target.apply(await seedOf())
-    const records = await target.records('t')
-    expect(records.map(({ value }) => text(value))).toEqual(VALUES)
-    expect(new Set(records.map(({ timestamp }) => timestamp))).toEqual(new Set([NOW - 1000]))
-    expect([...(await committedOffsets(target.client, 'g')).get('t').values()]).toEqual([6, 6])
-    const [{ configs }] = await describeTopicConfigs(
-      target.client,
-      ['t'],
-      ['message.timestamp.type'],
-    )
-    expect(configs[0].value).toBe('LogAppendTime')
-    expect((await listGroups(target.client)).map(({ groupId }) => groupId)).toEqual(['g'])
-    await deleteTopics(target.client, ['t'])
-  }
-  expect(step).toBeGreaterThan(15)
-  expect(target.warnings).toEqual([])
-})
+sampledTest(2).each([true, false])(
+  'resumes after a kill at any request (handled: %s)',
+  async (isHandled) => {
+    const target = await startTarget()
+    let step = 0
+    for (let wasKilled = true; wasKilled; step += SHORT_STRIDE) {
+      let requests = 0
+      wasKilled = await killAt(target, () => requests++ === step, isHandled)
+      await target.apply(await seedOf())
+      const records = await target.records('t')
+      expect(records.map(({ value }) => text(value))).toEqual(VALUES)
+      expect(new Set(records.map(({ timestamp }) => timestamp))).toEqual(new Set([NOW - 1000]))
+      expect([...(await committedOffsets(target.client, 'g')).get('t').values()]).toEqual([6, 6])
+      const [{ configs }] = await describeTopicConfigs(
+        target.client,
+        ['t'],
+        ['message.timestamp.type'],
+      )
+      expect(configs[0].value).toBe('LogAppendTime')
+      expect((await listGroups(target.client)).map(({ groupId }) => groupId)).toEqual(['g'])
+      await deleteTopics(target.client, ['t'])
+    }
+    expect(step).toBeGreaterThan(15)
+    expect(target.warnings).toEqual([])
+  },
+)
 
 test('resumes exactly if an application wrote after the kill, with the first time', async () => {
   const target = await startTarget()

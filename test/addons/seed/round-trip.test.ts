@@ -25,7 +25,7 @@ const SUBJECT = 'orders-value'
 const REFUSALS =
   /^Order\.(price|at|note) must be|not valid UTF-8|note has the type|has the type Refunded/
 
-test.each(seedsOf(1, 30, 3))('copies keep the meaning of history %i', async (seed) => {
+test.each(seedsOf(1, 30, 1))('copies keep the meaning of history %i', async (seed) => {
   const history = await generate(seed)
   for (const check of [checkExport, checkCommand, checkJob]) {
     const failure = await check(history).catch(String)

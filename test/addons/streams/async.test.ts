@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Serdes, StreamsBuilder, TopologyTestDriver } from '../../../src/addons/streams/index.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { topologies } from './topologies.ts'
 
@@ -58,40 +58,43 @@ const IN_ONE_TASK = [
   'processor',
 ]
 
-test.each(IN_ONE_TASK)('%s: results after async operators match Kafka Streams', async (name) => {
-  const file = path.resolve(import.meta.dirname, `../../golden/streams/${name}.txt`)
-  const lines = readFileSync(file, 'utf8')
-    .split('\n')
-    .map((line) => line.split('\t'))
-  const builder = new StreamsBuilder()
-  const stream = builder.stream.bind(builder)
-  // Topic `a` gets two asynchronous operators in a row. The other topic gets one or none.
-  builder.stream = ((topic) => {
-    const once = () => stream(topic, text).mapValuesAsync(dawdler(1), text)
-    if (topic === 'a') return once().mapValuesAsync(dawdler(2), text)
-    return name === 'stream-join' ? stream(topic, text) : once()
-  }) as never
-  topologies[name]!(builder)
-  const driver = new TopologyTestDriver(builder.build())
-  const read = (field) => (field === '-' ? null : field)
-  for (const [what, time, key, value] of lines.filter(([first]) => first!.startsWith('>'))) {
-    if (what !== '> wall') {
-      driver
-        .createInputTopic(what!.slice(2), text.key, text.value)
-        .pipeInput(read(key), read(value), Number(time))
-    } else if (name === 'processor') {
-      await driver.settled()
-      driver.advanceWallClockTime(Number(time))
+sampledTest(3).each(IN_ONE_TASK)(
+  '%s: results after async operators match Kafka Streams',
+  async (name) => {
+    const file = path.resolve(import.meta.dirname, `../../golden/streams/${name}.txt`)
+    const lines = readFileSync(file, 'utf8')
+      .split('\n')
+      .map((line) => line.split('\t'))
+    const builder = new StreamsBuilder()
+    const stream = builder.stream.bind(builder)
+    // Topic `a` gets two asynchronous operators in a row. The other topic gets one or none.
+    builder.stream = ((topic) => {
+      const once = () => stream(topic, text).mapValuesAsync(dawdler(1), text)
+      if (topic === 'a') return once().mapValuesAsync(dawdler(2), text)
+      return name === 'stream-join' ? stream(topic, text) : once()
+    }) as never
+    topologies[name]!(builder)
+    const driver = new TopologyTestDriver(builder.build())
+    const read = (field) => (field === '-' ? null : field)
+    for (const [what, time, key, value] of lines.filter(([first]) => first!.startsWith('>'))) {
+      if (what !== '> wall') {
+        driver
+          .createInputTopic(what!.slice(2), text.key, text.value)
+          .pipeInput(read(key), read(value), Number(time))
+      } else if (name === 'processor') {
+        await driver.settled()
+        driver.advanceWallClockTime(Number(time))
+      }
     }
-  }
-  await driver.settled()
-  for (const topic of ['out', 'out-2']) {
-    const found = driver.createOutputTopic(topic, text.key, text.value).readRecordsToList()
-    expect(
-      found.map(({ timestamp, key, value }) => [`${timestamp}`, key ?? '-', value ?? '-']),
-    ).toEqual(lines.filter(([what]) => what === `< ${topic}`).map((fields) => fields.slice(1)))
-  }
-})
+    await driver.settled()
+    for (const topic of ['out', 'out-2']) {
+      const found = driver.createOutputTopic(topic, text.key, text.value).readRecordsToList()
+      expect(
+        found.map(({ timestamp, key, value }) => [`${timestamp}`, key ?? '-', value ?? '-']),
+      ).toEqual(lines.filter(([what]) => what === `< ${topic}`).map((fields) => fields.slice(1)))
+    }
+  },
+)
 
 test('calls are sequential per key and concurrent across keys, and results keep their order', async () => {
   const { calls, work } = desk()
@@ -202,7 +205,7 @@ test.each(SAMPLED_GUARANTEES)(
   },
 )
 
-test('a task reads a few records ahead, and commits between slow calls', async () => {
+fullTest('a task reads a few records ahead, and commits between slow calls', async () => {
   const { kafka, run } = await stage({ in: 1 })
   const real = systemClock()
   let skippedMs = 0
@@ -231,7 +234,7 @@ test('a task reads a few records ahead, and commits between slow calls', async (
   await kafka.waitForNoLag('app', PATIENT)
 })
 
-sampledTest(2).each([
+fullTest.each([
   ['one key', 1, () => 'a', 4],
   ['many tasks', 4, String, 4 * 4 + 3],
 ])('slow calls do not pile up before a commit: %s', async (_name, partitions, keyOf, most) => {
@@ -259,7 +262,7 @@ sampledTest(2).each([
   expect(taken).toHaveBeenCalledTimes(100)
 })
 
-sampledTest(2).each([1, 4])('slow functions in %i tasks do not delay heartbeats', async (tasks) => {
+fullTest.each([1, 4])('slow functions in %i tasks do not delay heartbeats', async (tasks) => {
   const { kafka, run } = await stage({ in: tasks })
   const records = Array.from({ length: 40 }, (_, i) => ({ value: `${i}`, partition: i % tasks }))
   await kafka.produce('in', ...records)

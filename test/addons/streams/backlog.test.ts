@@ -10,7 +10,7 @@ import {
 } from '../../../src/addons/streams/index.ts'
 import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { sampleOf } from '../../support/sample.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 /** Without a grace period, any record that is overtaken at the end of a window is lost. */
 const WINDOWS = TimeWindows.ofSizeWithNoGrace(10)
@@ -67,7 +67,7 @@ describe.each(SAMPLED_GUARANTEES)('with %s', (processingGuarantee) => {
         ['a cached table', throughTable, { stateStoreCacheMaxBytes: 10_000_000 }],
         ['asynchronous calls', (stream) => stream.mapValuesAsync(async (page) => page, text)],
       ],
-      2,
+      5,
     ),
   )('no record of a backlog is late after %s', async (_, before, options = {}) => {
     const { kafka, run } = await stage({ in: 4, by: 3, out: 1 }, KEPT)
@@ -137,7 +137,7 @@ describe('late records', () => {
   const recent = Math.floor(Date.now() / 60_000 - 1) * 60_000
   const late = [100, 1, 2, 3].map((ms) => ({ key: 'a', value: 'a', timestamp: recent + ms }))
 
-  test.each([
+  sampledTest(3).each([
     WINDOWS,
     SlidingWindows.ofTimeDifferenceAndGrace(10, 0),
     SessionWindows.ofInactivityGapAndGrace(10, 0),

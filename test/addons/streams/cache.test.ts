@@ -25,20 +25,23 @@ function counting(after = (stream) => stream) {
   return builder
 }
 
-test.each(COMPARABLE)('%s: the final results are the same with and without a cache', (name) => {
-  let compared = 0
-  for (const seed of [1, 2, 3, 4]) {
-    // The sample ends with the first seed that has results.
-    if (!IS_FULL && compared > 0) break
-    const lines = input(seed)
-    const { results } = finalResults(name, lines, 0, seed)
-    compared += results.length
-    for (const bytes of CACHE_SIZES) {
-      expect(finalResults(name, lines, bytes, seed).results).toEqual(results)
+sampledTest(3).each(COMPARABLE)(
+  '%s: the final results are the same with and without a cache',
+  (name) => {
+    let compared = 0
+    for (const seed of [1, 2, 3, 4]) {
+      // The sample ends with the first seed that has results.
+      if (!IS_FULL && compared > 0) break
+      const lines = input(seed)
+      const { results } = finalResults(name, lines, 0, seed)
+      compared += results.length
+      for (const bytes of CACHE_SIZES) {
+        expect(finalResults(name, lines, bytes, seed).results).toEqual(results)
+      }
     }
-  }
-  expect(compared).toBeGreaterThan(0)
-})
+    expect(compared).toBeGreaterThan(0)
+  },
+)
 
 test.each(['count', 'hopping', 'session', 'sliding', 'cogroup', 'table-join', 'table-count'])(
   '%s: a cache reduces the number of results',
@@ -286,7 +289,7 @@ test.each(SAMPLED_GUARANTEES)(
   },
 )
 
-sampledTest(2).each([
+fullTest.each([
   [250, 1],
   [1500, 2],
 ])('a backlog that takes %i ms leaves the cache in %i commits', async (ms, commits) => {

@@ -56,7 +56,7 @@ fullTest('input waits until a failing reload of a global table succeeds', async 
 })
 
 describe('after a reset', () => {
-  test('a saved global table is rebuilt, although its topic has the same offsets', async () => {
+  fullTest('a saved global table is rebuilt, although its topic has the same offsets', async () => {
     const { kafka, run, results } = await stage({ in: 1, limits: 1, out: 1 })
     const stateDir = scratchDirectory()
     for (const value of ['100', '50']) {
@@ -98,7 +98,7 @@ describe('after a reset', () => {
     },
   )
 
-  sampledTest(2).each([false, true])(
+  fullTest.each([false, true])(
     'a job starts again (internal topics declared: %s)',
     async (isDeclared) => {
       const { kafka, run, results } = await stage({ in: 1, out: 1 })
@@ -171,7 +171,7 @@ test('stream time survives a restart', async () => {
   expect(seen).toEqual([start, start])
 })
 
-test.each([
+sampledTest(2).each([
   { key: '', value: 'a' },
   { key: 'k', value: '' },
 ])('a store whose last change is %j is reused after a restart', async ({ key, value }) => {

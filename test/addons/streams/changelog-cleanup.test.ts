@@ -53,7 +53,7 @@ async function liveKeys({ admin, pass, records }: VirtualStage): Promise<number>
   return keys.size
 }
 
-test.each(Object.keys(JOBS))('%s of old events survive a restart', async (job) => {
+sampledTest(4).each(Object.keys(JOBS))('%s of old events survive a restart', async (job) => {
   const { send, run, close, now, messages, values } = await virtualStage({
     in: 1,
     other: 1,
@@ -72,7 +72,7 @@ test.each(Object.keys(JOBS))('%s of old events survive a restart', async (job) =
 })
 
 describe.each(['memory', 'disk'])('in %s', (place) => {
-  sampledTest(2).each(Object.keys(JOBS))(
+  sampledTest(4).each(Object.keys(JOBS))(
     'expired %s get tombstones, across restarts',
     async (job) => {
       const stage = await virtualStage({ in: 1, other: 1, out: 1 })
@@ -95,7 +95,7 @@ describe.each(['memory', 'disk'])('in %s', (place) => {
   )
 })
 
-test.each(GUARANTEES)(
+sampledTest(2).each(GUARANTEES)(
   'a longer grace period reopens no expired window (%s)',
   async (processingGuarantee) => {
     const { send, run, close, now, values, messages } = await virtualStage({ in: 1, out: 1 })

@@ -111,17 +111,20 @@ fullTest(
   },
 )
 
-test("recreating a global table's topic stops the application, even without new records", async () => {
-  const { kafka, client, run } = await stage({ in: 1, rows: 1 })
-  const builder = new StreamsBuilder()
-  builder.stream('in', text)
-  builder.globalTable('rows', text)
-  const failed = vi.fn()
-  await run(builder, { failed, metadataMaxAgeMs: 50 })
-  await deleteTopics(client, ['rows'])
-  await kafka.createTopic('rows', 1)
-  await soon(() => expect(failed).toHaveBeenCalledExactlyOnceWith(gone('rows')))
-})
+fullTest(
+  "recreating a global table's topic stops the application, even without new records",
+  async () => {
+    const { kafka, client, run } = await stage({ in: 1, rows: 1 })
+    const builder = new StreamsBuilder()
+    builder.stream('in', text)
+    builder.globalTable('rows', text)
+    const failed = vi.fn()
+    await run(builder, { failed, metadataMaxAgeMs: 50 })
+    await deleteTopics(client, ['rows'])
+    await kafka.createTopic('rows', 1)
+    await soon(() => expect(failed).toHaveBeenCalledExactlyOnceWith(gone('rows')))
+  },
+)
 
 describe('with several brokers', () => {
   const [THERE, UNKNOWN] = [

@@ -1,6 +1,7 @@
 // Tests that the first message after a common mistake names its cause.
 import { describe, expect, test, vi } from 'vitest'
 import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
 
@@ -13,7 +14,7 @@ const copying = (topics) => (builder) => builder.stream(topics, text).to('out')
 describe('a second topology with the same applicationId', () => {
   const writing = (to) => (builder) => builder.stream('a', text).to(to)
 
-  test.each([
+  sampledTest(2).each([
     ['another input', 2, copying('b')],
     ['another input and no assignment', 1, copying('b')],
     ['more inputs', 2, copying(['a', 'b'])],
@@ -60,7 +61,7 @@ describe('a second topology with the same applicationId', () => {
     expect(messages).toEqual([expect.stringMatching(/reads b.*applicationId 'app'/)])
   })
 
-  test.each(['a', /a|b/])('is not reported if both read %s', async (topics) => {
+  sampledTest(2).each(['a', /a|b/])('is not reported if both read %s', async (topics) => {
     const { run, messages } = await virtualStage({ a: 2, b: 2, out: 1 })
     const counting = (builder) => builder.stream(topics, text).groupBy(String, text).count()
     await run(counting)
@@ -69,7 +70,7 @@ describe('a second topology with the same applicationId', () => {
   })
 })
 
-test.each([
+sampledTest(3).each([
   ['groupBy', (stream) => stream.groupBy((_key, value) => value.typo, text)],
   ['selectKey', (stream) => stream.selectKey(() => null).groupByKey(text)],
   ['map', (stream) => stream.map((_key, value) => [value.typo, value]).groupByKey(text)],
@@ -111,7 +112,7 @@ test.each([
   expect(() => use(stream)).toThrow(`no serde is known for the values that ${operator} needs`)
 })
 
-test.each([
+sampledTest(2).each([
   [
     /value is undefined.*returned nothing/,
     (stream) => stream.mapValues(() => {}).groupBy((_key, value) => value, text),
@@ -124,7 +125,7 @@ test.each([
   expect(messages).toEqual([expect.stringMatching(expected)])
 })
 
-test.each([
+sampledTest(2).each([
   [1.6e9, 1e12, 1],
   [1.6e9, 1.6e9, 0],
   [1e12, 1e12, 0],

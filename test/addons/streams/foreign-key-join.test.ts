@@ -7,6 +7,7 @@ import type { RawRecord } from '../../../src/addons/streams/record-queue.ts'
 import { type ErrorPolicy, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { RecordCounts } from '../../../src/addons/streams/record-counts.ts'
 import { Task } from '../../../src/addons/streams/task.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 import { sampleSize } from '../../support/sample.ts'
 import { sampleAt } from '../../support/sample-at.ts'
@@ -91,7 +92,7 @@ test.each([
   ])
 })
 
-test.each([
+sampledTest(2).each([
   ['join', 'fail'],
   ['leftJoin', 'fail'],
   ['join', 'skip'],

@@ -1,6 +1,7 @@
 // Tests that the advice for a rejected join continues the state of an application.
 import { expect, test } from 'vitest'
 import { JoinWindows } from '../../../src/addons/streams/index.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { text } from './stage.ts'
 import { HOUR_MS, virtualStage } from './virtual-stage.ts'
 
@@ -26,7 +27,7 @@ const billing = (kind, side, step) => (builder) => {
     .to('out', text)
 }
 
-test.each([
+sampledTest(3).each([
   ['join', 'left', 'left.repartition({ keepNames: true }).join(right, ...)'],
   ['leftJoin', 'right', 'left.join(right.repartition({ keepNames: true }), ...)'],
   ['outerJoin', 'left', 'left.repartition({ keepNames: true }).join(right, ...)'],

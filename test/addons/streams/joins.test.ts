@@ -2,6 +2,7 @@
 // still on their way from the broker.
 import { expect, test, vi } from 'vitest'
 import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { cachingTask } from './cached-results.ts'
 import { PATIENT, stage, text } from './stage.ts'
 
@@ -83,7 +84,7 @@ function ordersWithCustomers(value = Serdes.string) {
   return builder
 }
 
-test('a stream waits for earlier table rows that are fetched but not yet polled', async () => {
+fullTest('a stream waits for earlier table rows that are fetched but not yet polled', async () => {
   const { kafka, run, results } = await stage({ orders: 1, customers: 1, out: 1 })
   await run(ordersWithCustomers())
   const now = Date.now()

@@ -117,7 +117,7 @@ test.each(sampleAt([1], GUARANTEES))(
   },
 )
 
-test('`await using` closes the application', async () => {
+fullTest('`await using` closes the application', async () => {
   const streams = await run(await cluster({ lines: 1, words: 1 }), wordCount())
   {
     await using _ = streams
@@ -168,7 +168,7 @@ fullTest.each(GUARANTEES)('a broker restart loses nothing (%s)', async (processi
   expect((await take(on, 'words', 5)).slice(2).sort()).toEqual(['be=2', 'not=1', 'to=2'])
 })
 
-test('existing table rows are loaded before the first stream record is processed', async () => {
+fullTest('existing table rows are loaded before the first stream record is processed', async () => {
   const on = await cluster({ prices: 1, orders: 1, names: 3, bills: 1 })
   await send(on, 'prices', [
     ['tea', '1'],
@@ -199,7 +199,7 @@ test('existing table rows are loaded before the first stream record is processed
   expect(await take(on, 'bills', 3)).toEqual(['tea=Tea:A:2', 'rum=Rum:B:9', 'ale=null:C:null'])
 })
 
-test('an unreadable record goes to the dead letter topic, with the reason', async () => {
+fullTest('an unreadable record goes to the dead letter topic, with the reason', async () => {
   const on = await cluster({ numbers: 1, doubled: 1, dead: 1 })
   const builder = new StreamsBuilder()
   builder

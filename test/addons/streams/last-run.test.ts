@@ -20,6 +20,7 @@ import { formatMetadata } from '../../../src/addons/streams/runtime/commit-metad
 import { OPERATIONS, RESOURCE_TYPES } from '../../../src/broker/controller/authorizer.ts'
 import { Client, commitOffsets, Consumer, KafkaError } from '../../../src/client/index.ts'
 import { partitionOfKey } from '../../../src/client/partitioner.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 import { AT_STAGE, samsa } from './printed-command.ts'
 import { topologyOf } from '../../release/shop-application.ts'
 import { fullTest, sampledTest } from '../../support/full-test.ts'
@@ -62,7 +63,7 @@ async function commit({ admin, pass }, topic: string, offset: number, metadata =
   await pass(tool.close())
 }
 
-sampledTest(3).each([
+sampledTest(9).each([
   [
     'the gap of sessions',
     windowed(SessionWindows.ofInactivityGapWithNoGrace(1000)),
@@ -143,7 +144,7 @@ describe('a change that would give a wrong total', () => {
     'a recreated source': { change: recreate, message: /has no offsets for in/, total: '5' },
   }
 
-  describe.each(Object.keys(CHANGES))('%s', (name) => {
+  describe.each(sampleAt([0, 2, 4], Object.keys(CHANGES)))('%s', (name) => {
     const { edited = unnamed(), change, message, total } = CHANGES[name]
     async function rejected() {
       const stage = await virtualStage({ in: 1, out: 1 })
@@ -163,7 +164,7 @@ describe('a change that would give a wrong total', () => {
       return { ...stage, accepted: acceptanceIn(printed[0]!) }
     }
 
-    test('is rejected until the job is reset', async () => {
+    fullTest('is rejected until the job is reset', async () => {
       const { reset, run, values, messages } = await rejected()
       await reset(edited)
       await run(edited)
@@ -222,7 +223,7 @@ describe('a change that would give a wrong total', () => {
     expect([await stage.values('out'), stage.messages]).toEqual([['1', '2', '3'], []])
   })
 
-  test('cannot start because the comparison has failed', async () => {
+  fullTest('cannot start because the comparison has failed', async () => {
     const kafka = await startKafka({ topics: { in: 1, out: 1 } })
     onTestFinished(() => kafka.stop())
     const start = (define) => {
@@ -296,22 +297,25 @@ sampledTest(2).each([
   expect([(await stage.values('out')).at(-1), stage.messages]).toEqual([last, []])
 })
 
-test('open windows that retention has deleted under an earlier release are rejected', async () => {
-  const stage = await virtualStage({ in: 1, 'app-n-changelog': 1 })
-  const timestamp = stage.now() - 3 * DAY_MS
-  await stage.configure('app-n-changelog', 'retention.ms', `${DAY_MS}`)
-  for (const topic of ['in', 'app-n-changelog']) await stage.send(topic, ['a'], { timestamp })
-  await commit(stage, 'in', 1, JSON.stringify({ times: [['n', timestamp]], isOld: true }))
-  await stage.cluster.pass(5000)
-  const job = windowed(TimeWindows.ofSizeWithNoGrace(HOUR_MS))
-  await stage.run(job)
-  expect(stage.messages).toEqual(matching(/Store n lacks open windows/))
-  for (const options of [acceptanceIn(stage.messages.pop()!), {}]) {
-    await stage.run(job, options)
-    await stage.close()
-  }
-  expect(stage.messages).toEqual([])
-})
+fullTest(
+  'open windows that retention has deleted under an earlier release are rejected',
+  async () => {
+    const stage = await virtualStage({ in: 1, 'app-n-changelog': 1 })
+    const timestamp = stage.now() - 3 * DAY_MS
+    await stage.configure('app-n-changelog', 'retention.ms', `${DAY_MS}`)
+    for (const topic of ['in', 'app-n-changelog']) await stage.send(topic, ['a'], { timestamp })
+    await commit(stage, 'in', 1, JSON.stringify({ times: [['n', timestamp]], isOld: true }))
+    await stage.cluster.pass(5000)
+    const job = windowed(TimeWindows.ofSizeWithNoGrace(HOUR_MS))
+    await stage.run(job)
+    expect(stage.messages).toEqual(matching(/Store n lacks open windows/))
+    for (const options of [acceptanceIn(stage.messages.pop()!), {}]) {
+      await stage.run(job, options)
+      await stage.close()
+    }
+    expect(stage.messages).toEqual([])
+  },
+)
 
 test('a reset of the right side of a join is reported', async () => {
   const stage = await virtualStage({ in: 1, other: 1 })
@@ -323,7 +327,7 @@ test('a reset of the right side of a join is reported', async () => {
   expect(stage.messages).toEqual(matching(/other-0 was reset to 1.*j-other-join-store/))
 })
 
-test.each([
+sampledTest(2).each([
   ['no metadata', '', [/or committed by Samsa 0.3.0 or earlier/]],
   ['no layout', '{"times":[]}', []],
 ])('state of a release that committed %s is kept', async (_, metadata, warnings) => {
@@ -362,22 +366,25 @@ test('a reset is reported if only a partition with a higher offset repeats recor
   expect(stage.messages).toEqual(matching(/in-0 was reset to 1|in-1 was reset to 2/))
 })
 
-test('the offsets that 6cc728f5 has committed, without a layout, cause no warning', async () => {
-  const dataDir = scratchDirectory()
-  const recorded = path.join(import.meta.dirname, '../../release/6cc728f5/changelogs/node1')
-  cpSync(recorded, dataDir, { recursive: true })
-  // The broker has the real clock, so retention would delete the old records.
-  const config = { 'log.initial.task.delay.ms': '86400000' }
-  const broker = await startBroker({ port: 0, dataDir, config })
-  onTestFinished(() => broker.stop())
-  const warn = vi.fn()
-  const bootstrapServers = `localhost:${broker.listeners[0]!.port}`
-  const options = { applicationId: 'shop', bootstrapServers, warn }
-  const application = new streams.KafkaStreams(topologyOf(streams), options)
-  await application.start()
-  await application.close()
-  expect(warn.mock.calls).toEqual([])
-})
+fullTest(
+  'the offsets that 6cc728f5 has committed, without a layout, cause no warning',
+  async () => {
+    const dataDir = scratchDirectory()
+    const recorded = path.join(import.meta.dirname, '../../release/6cc728f5/changelogs/node1')
+    cpSync(recorded, dataDir, { recursive: true })
+    // The broker has the real clock, so retention would delete the old records.
+    const config = { 'log.initial.task.delay.ms': '86400000' }
+    const broker = await startBroker({ port: 0, dataDir, config })
+    onTestFinished(() => broker.stop())
+    const warn = vi.fn()
+    const bootstrapServers = `localhost:${broker.listeners[0]!.port}`
+    const options = { applicationId: 'shop', bootstrapServers, warn }
+    const application = new streams.KafkaStreams(topologyOf(streams), options)
+    await application.start()
+    await application.close()
+    expect(warn.mock.calls).toEqual([])
+  },
+)
 
 fullTest.each(['classic', 'streams'] as const)(
   'restarts of two instances with minimal ACLs cause no warning (%s)',
@@ -482,20 +489,25 @@ describe('a group without offsets', () => {
     })
   })
 
-  test.each(GUARANTEES)('is not left by a punctuator (%s)', async (processingGuarantee) => {
-    const { send, run, close, messages, values } = await virtualStage({ in: 1 })
-    const ticks = keyValueStoreBuilder('ticks', text)
-    const ticking = (context) => {
-      context.schedule(1000, 'wall-clock-time', () => context.getStateStore(ticks).put('k', 'v'))
-      return () => undefined
-    }
-    for (let i = 0; i < 2; i++) {
-      await run((one) => input(one).process(ticking, { stores: [ticks] }), { processingGuarantee })
-      await close()
-      await send('in', ['a'])
-    }
-    expect([(await values('app-ticks-changelog'))[0], messages]).toEqual(['v', []])
-  })
+  sampledTest(2).each(GUARANTEES)(
+    'is not left by a punctuator (%s)',
+    async (processingGuarantee) => {
+      const { send, run, close, messages, values } = await virtualStage({ in: 1 })
+      const ticks = keyValueStoreBuilder('ticks', text)
+      const ticking = (context) => {
+        context.schedule(1000, 'wall-clock-time', () => context.getStateStore(ticks).put('k', 'v'))
+        return () => undefined
+      }
+      for (let i = 0; i < 2; i++) {
+        await run((one) => input(one).process(ticking, { stores: [ticks] }), {
+          processingGuarantee,
+        })
+        await close()
+        await send('in', ['a'])
+      }
+      expect([(await values('app-ticks-changelog'))[0], messages]).toEqual(['v', []])
+    },
+  )
 
   test('is reported before any new input has arrived', async () => {
     const { send, run, now, messages } = await virtualStage({ in: 1, out: 1, 'app-n-changelog': 1 })
@@ -609,7 +621,7 @@ describe('an edit of two unnamed counts', () => {
   })
 })
 
-sampledTest(2).each([30, 100])('a changed window is found among %i stores', async (count) => {
+fullTest.each([30, 100])('a changed window is found among %i stores', async (count) => {
   const job = (lastMs) => (builder) => {
     const grouped = input(builder).groupByKey()
     for (let i = 1; i <= count; i++)
@@ -641,7 +653,7 @@ describe('after partitions were added to a running job', () => {
   const pinned = (builder) =>
     write(input(builder).repartition({ partitions: 2 }).groupByKey().count({ as: 'n' }))
 
-  test.each([
+  sampledTest(2).each([
     ['safe', 2, /keeping the state is safe/, []],
     ['not safe', 1, /not safe, because the key '\w' was processed from in-1/, [/separates keys/]],
   ])('keeping the state is %s', async (_, partition, advice, expected) => {
@@ -709,7 +721,7 @@ describe('reset()', () => {
         .count({ as }),
     )
 
-  test.each(['classic', 'streams'] as const)(
+  sampledTest(2).each(['classic', 'streams'] as const)(
     'starts an edited job again, with the %s protocol',
     async (groupProtocol) => {
       const stage = await virtualStage({ in: 1, out: 1, 'app-2-n-changelog': 1 }, [
@@ -738,7 +750,7 @@ describe('reset()', () => {
     expect(await stage.snapshot()).toEqual(before)
   })
 
-  test('works before the first run, and with state on disk, as the guide shows', async () => {
+  fullTest('works before the first run, and with state on disk, as the guide shows', async () => {
     const kafka = await startKafka({ topics: { in: 1, out: 1 } })
     onTestFinished(() => kafka.stop())
     const [, code] = /### Start again.*?```js\n(.*?)\n```/s.exec(

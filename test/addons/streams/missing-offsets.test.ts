@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { deleteGroupOffsets } from '../../../src/client/admin/group-offsets.ts'
 import { deleteGroup } from '../../../src/client/admin/groups.ts'
 import { increasePartitions } from '../../../src/client/admin/topics.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { text } from './stage.ts'
 import { acceptanceIn, virtualStage } from './virtual-stage.ts'
 
@@ -31,28 +32,34 @@ async function stageAfter(job) {
   return { ...stage, expire, deleteOffset }
 }
 
-test.each(Object.keys(JOBS))('%s is rejected without the offset of one partition', async (job) => {
-  const { run, deleteOffset, messages, failures, values } = await stageAfter(job)
-  await deleteOffset(0)
-  await run(JOBS[job])
-  expect(failures).toMatchObject([{ code: 'CHANGED' }])
-  expect(messages).toEqual([expect.stringContaining('has no offset for in-0')])
-  expect(await values('out')).toEqual(['1', '1'])
-  await run(JOBS[job], acceptanceIn(messages[0]!))
-  expect([await values('out'), failures.length]).toEqual([['1', '1', '2'], 1])
-})
+sampledTest(3).each(Object.keys(JOBS))(
+  '%s is rejected without the offset of one partition',
+  async (job) => {
+    const { run, deleteOffset, messages, failures, values } = await stageAfter(job)
+    await deleteOffset(0)
+    await run(JOBS[job])
+    expect(failures).toMatchObject([{ code: 'CHANGED' }])
+    expect(messages).toEqual([expect.stringContaining('has no offset for in-0')])
+    expect(await values('out')).toEqual(['1', '1'])
+    await run(JOBS[job], acceptanceIn(messages[0]!))
+    expect([await values('out'), failures.length]).toEqual([['1', '1', '2'], 1])
+  },
+)
 
-test.each(Object.keys(JOBS))('%s needs no offset for a partition without records', async (job) => {
-  const { run, send, expire, deleteOffset, messages, values } = await stageAfter(job)
-  await expire()
-  await deleteOffset(0)
-  await run(JOBS[job])
-  await send('in', ['x'], { key: 'a', partition: 0 })
-  await run(JOBS[job])
-  expect([await values('out'), messages]).toEqual([['1', '1', '2'], []])
-})
+sampledTest(3).each(Object.keys(JOBS))(
+  '%s needs no offset for a partition without records',
+  async (job) => {
+    const { run, send, expire, deleteOffset, messages, values } = await stageAfter(job)
+    await expire()
+    await deleteOffset(0)
+    await run(JOBS[job])
+    await send('in', ['x'], { key: 'a', partition: 0 })
+    await run(JOBS[job])
+    expect([await values('out'), messages]).toEqual([['1', '1', '2'], []])
+  },
+)
 
-test.each(['a count', 'a count of two inputs'])(
+sampledTest(2).each(['a count', 'a count of two inputs'])(
   '%s continues after all its offsets and records have expired',
   async (job) => {
     const { run, send, expire, pass, admin, cluster, messages, values } = await stageAfter(job)

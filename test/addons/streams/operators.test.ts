@@ -128,20 +128,23 @@ fullTest('a pattern tracks created and deleted topics, and excludes internal top
   await vi.waitFor(() => expect(later.get('all')).toBe(4), 60_000)
 })
 
-test('a pattern without a match waits for one, unless internal topics must be created', async () => {
-  const { kafka, run, results } = await stage({ out: 1 })
-  const counting = new StreamsBuilder()
-  counting.stream(/in-.*/, text).groupByKey().count()
-  await expect(run(counting)).rejects.toMatchObject({ code: 'MISSING_TOPIC' })
-  const builder = new StreamsBuilder()
-  builder.stream(/in-.*/, text).to('out')
-  await run(builder, { metadataMaxAgeMs: 100 })
-  await kafka.createTopic('in-1', 1)
-  await kafka.produce('in-1', { key: 'a', value: 'b' })
-  expect(await results(1)).toEqual(['a=b'])
-})
+fullTest(
+  'a pattern without a match waits for one, unless internal topics must be created',
+  async () => {
+    const { kafka, run, results } = await stage({ out: 1 })
+    const counting = new StreamsBuilder()
+    counting.stream(/in-.*/, text).groupByKey().count()
+    await expect(run(counting)).rejects.toMatchObject({ code: 'MISSING_TOPIC' })
+    const builder = new StreamsBuilder()
+    builder.stream(/in-.*/, text).to('out')
+    await run(builder, { metadataMaxAgeMs: 100 })
+    await kafka.createTopic('in-1', 1)
+    await kafka.produce('in-1', { key: 'a', value: 'b' })
+    expect(await results(1)).toEqual(['a=b'])
+  },
+)
 
-test('window and session stores of all partitions can be queried at runtime', async () => {
+fullTest('window and session stores of all partitions can be queried at runtime', async () => {
   const { kafka, run } = await stage({ in: 2 })
   const builder = new StreamsBuilder()
   const grouped = () => builder.stream('in', text).groupByKey()

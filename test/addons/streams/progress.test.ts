@@ -66,7 +66,7 @@ describe.each(SAMPLED_GUARANTEES)('with %s', (processingGuarantee) => {
   })
 })
 
-test('a record is not released while an upstream task has yet to fetch its input', async () => {
+fullTest('a record is not released while an upstream task has yet to fetch its input', async () => {
   const { kafka, run, results } = await stage({ in: 1, other: 1, out: 1 })
   await kafka.produce('in', at(0, 'earlier'))
   await kafka.produce('other', at(1, 'later'))

@@ -12,6 +12,7 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { KafkaStreams, Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { purge } from '../../../src/addons/streams/runtime/topics.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const PATIENT = { timeoutMs: 300_000 }
 const text = { key: Serdes.string, value: Serdes.string }
@@ -61,18 +62,21 @@ test('reads records with every compression type', async () => {
   expect(await results()).toEqual(compressions.map(valueOf))
 })
 
-test("a source with reset 'latest' skips only the records that retention has deleted", async () => {
-  const { kafka, client, run, results } = await start()
-  await kafka.produce('in', 'read', 'gone', 'kept')
-  await commitOffsets(client, 'app', new Map([['in', new Map([[0, 1]])]]))
-  await purge(client, 'in', 0, 2)
-  const warn = vi.fn()
-  await run(copying({ reset: 'latest' }), { warn })
-  expect(await results()).toEqual(['kept'])
-  expect(warn).toHaveBeenCalledWith(
-    expect.stringContaining('Skipping the records at offsets 1 to 1 of partition in-0'),
-  )
-})
+fullTest(
+  "a source with reset 'latest' skips only the records that retention has deleted",
+  async () => {
+    const { kafka, client, run, results } = await start()
+    await kafka.produce('in', 'read', 'gone', 'kept')
+    await commitOffsets(client, 'app', new Map([['in', new Map([[0, 1]])]]))
+    await purge(client, 'in', 0, 2)
+    const warn = vi.fn()
+    await run(copying({ reset: 'latest' }), { warn })
+    expect(await results()).toEqual(['kept'])
+    expect(warn).toHaveBeenCalledWith(
+      expect.stringContaining('Skipping the records at offsets 1 to 1 of partition in-0'),
+    )
+  },
+)
 
 test('a global table continues when the log start offset moves past its last record', async () => {
   const { kafka, client, run } = await start()

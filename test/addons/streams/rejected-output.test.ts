@@ -3,6 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { Link } from '../../../src/client/index.ts'
 import { PeerError } from '../../../src/net/peer.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { SAMPLED_GUARANTEES, text } from './stage.ts'
 import { HOUR_MS, timed, virtualStage } from './virtual-stage.ts'
 
@@ -53,7 +54,7 @@ describe.each(SAMPLED_GUARANTEES)('%s', (processingGuarantee) => {
     expect(failures).toMatchObject([{ code: 'INVALID_TIMESTAMP', message }])
   })
 
-  test.each([true, false])(
+  sampledTest(2).each([true, false])(
     'all other results arrive once and in order (the broker names the records: %s)',
     async (isNamed) => {
       const { send, run, now, values, messages } = await virtualStage(TOPICS)
@@ -137,7 +138,7 @@ describe.each(SAMPLED_GUARANTEES)('%s', (processingGuarantee) => {
     ])
   })
 
-  test.each([
+  sampledTest(3).each([
     ['changelog record', latest, ['app-rows-changelog']],
     ['dead letter', copy, ['out', 'dead']],
     ['dead letter', copyTimed, ['dead']],

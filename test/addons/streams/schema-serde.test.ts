@@ -10,7 +10,7 @@ import {
 import { createPrepare } from '../../../src/addons/streams/runtime/preparation.ts'
 import { changeSerde } from '../../../src/addons/streams/serdes.ts'
 import { startKafka } from '../../../src/testing/index.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 const order = (...more) =>
   JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'id', type: 'long' }, ...more] })
@@ -140,7 +140,7 @@ test('avroLengthPrefix reads and writes "bytes" values with their length', async
   expect(prefixed.deserialize(released)).toBe(hello.toString('base64'))
 })
 
-test.each([
+sampledTest(3).each([
   [{}, true],
   [{ disabled: true }, false],
   [{ mode: 'READ' }, false],

@@ -107,7 +107,7 @@ describe.each(
     await expect(former.commit()).rejects.toThrow(/FENCED|EPOCH/)
   })
 
-  test('aborts the transaction that was left open in an unchanged task', async () => {
+  fullTest('aborts the transaction that was left open in an unchanged task', async () => {
     const { kafka, client, results, rejoin } = await start()
     const former = await formerOwner(client, '0_0', 'stale')
     await former.sendOffsets('app', [{ topic: 'in', partition: 1, offset: 2 }], NO_MEMBER)

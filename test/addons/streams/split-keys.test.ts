@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { JoinWindows, Serdes, Suppressed, TimeWindows } from '../../../src/addons/streams/index.ts'
 import { partitionOfKey, produce } from '../../../src/client/index.ts'
 import { fullTest, sampledTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 import { sampleOf } from '../../support/sample.ts'
 import { text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
@@ -169,7 +170,7 @@ describe('an aggregation', () => {
   ]
   const STOPPED = [expect.stringMatching(/aggregation.* is in in-\d and in in-\d.*repartition\(\)/)]
 
-  describe.each(['one run', 'two runs', 'two instances'])('in %s', (how) => {
+  describe.each(sampleAt([1], ['one run', 'two runs', 'two instances']))('in %s', (how) => {
     sampledTest(2).each([
       ['murmur2', 'crc32'],
       ['crc32', 'murmur2'],
@@ -240,7 +241,7 @@ describe('an aggregation', () => {
     expect(messages).toEqual(STOPPED)
   })
 
-  test('in windows continues if the partitioner has changed between them', async () => {
+  fullTest('in windows continues if the partitioner has changed between them', async () => {
     const { write, run, messages, cluster } = await setUp('murmur2', 'murmur2')
     await cluster.pass(130_000)
     await write('in', 'crc32')
@@ -269,7 +270,7 @@ describe('an aggregation', () => {
     expect([await totals(stage), stage.messages]).toEqual([KEYS.map(() => '1'), []])
   })
 
-  test('finds one stray among more keys than it remembers', async () => {
+  fullTest('finds one stray among more keys than it remembers', async () => {
     const { admin, pass, run, send, cluster, messages } = await virtualStage({ in: 3 })
     const keys = Array.from({ length: 12_000 }, (_, i) => Buffer.from(`${i}`))
     await pass(
@@ -286,7 +287,7 @@ describe('an aggregation', () => {
   })
 
   // 0.11.0 allowed a key in every partition, and compaction or retention can remove some copies.
-  test.each([
+  sampledTest(2).each([
     ['every partition', [1, 2]],
     ['some partitions', [1]],
   ])('with a stored key in %s stops only at its next record', async (_, copies) => {
@@ -348,7 +349,7 @@ describe.each(sampleOf([0, 5000], 2))('dummy records as in the guide, %i ms apar
   )
 })
 
-test.each([undefined, 'named'])(
+sampledTest(2).each([undefined, 'named'])(
   'the advised filter keeps the state of a job that dummy records have stopped (store: %s)',
   async (as) => {
     const { send, run, close, cluster, values, messages, now } = await virtualStage({
@@ -453,7 +454,7 @@ describe('a table whose rows two partitioners have written', () => {
   })
 
   // Each record is written as key, value, partition and timestamp. A dash is a tombstone.
-  test.each([
+  sampledTest(3).each([
     ['equal timestamps', 'k 1 2 10, k 2 0 10', '1'],
     ['a move to a lower partition within a millisecond', 'k 1 2 5, k - 2 10, k 2 0 10', '2'],
     ['a move to a higher partition within a millisecond', 'k 1 0 5, k 2 2 10, k - 0 10', '2'],
@@ -531,7 +532,7 @@ describe.each([
 describe('a table', () => {
   const regroup = (table) => table.groupBy((_key, value) => [value, value], text).count()
 
-  test.each([
+  sampledTest(4).each([
     ['has a named store', (builder) => builder.table('rows', { ...text, as: 'rows' }), 1],
     ['is regrouped', (builder) => regroup(rows(builder)), 1],
     ['drops it first', (builder) => regroup(rows(builder).filter((key) => key !== 'k')), 0],
@@ -543,7 +544,7 @@ describe('a table', () => {
     expect(failures).toMatchObject(Array(stops).fill({ code: 'NOT_COPARTITIONED' }))
   })
 
-  test('with a row in every partition stops a table join, but not two lookups', async () => {
+  fullTest('with a row in every partition stops a table join, but not two lookups', async () => {
     const { send, run, failures } = await virtualStage({ in: 3, rows: 3, other: 3 })
     for (const topic of ['rows', 'other'])
       for (const partition of [0, 1, 2]) await send(topic, ['x'], { partition })
@@ -564,7 +565,7 @@ describe('a table', () => {
     expect([matches, failures]).toEqual([1, []])
   })
 
-  test('continues if a row was deleted before it moved, far back in a backlog', async () => {
+  fullTest('continues if a row was deleted before it moved, far back in a backlog', async () => {
     const { send, run, messages } = await virtualStage({ rows: 2 })
     await send('rows', ['x'], { partition: 0 })
     await send('rows', Array(3000).fill('x'), { key: 'other', partition: 0 })
@@ -606,7 +607,7 @@ fullTest(
   },
 )
 
-test('a join that repartition() cannot separate is complete in two applications', async () => {
+fullTest('a join that repartition() cannot separate is complete in two applications', async () => {
   const { admin, pass, now, run, messages } = await virtualStage({ a: 3, b: 3, rows: 3, keyed: 3 })
   const records = Array.from({ length: 1000 }, (_, i) => {
     const key = Buffer.from(`${i}`)
@@ -688,7 +689,7 @@ describe('a join after a foreign-key join', () => {
     expect([matches, messages]).toEqual([COUNT, []])
   })
 
-  test('is complete if both sides are its results', async () => {
+  fullTest('is complete if both sides are its results', async () => {
     const { matchesOf, messages } = await setUpBacklog()
     const matches = await matchesOf((builder) => {
       const all = results(builder)

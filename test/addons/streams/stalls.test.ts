@@ -1,6 +1,7 @@
 // Tests the warnings about waiting input. random/silent-stalls.test.ts combines more causes.
 import { expect, test, vi } from 'vitest'
 import { Link } from '../../../src/client/index.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { GUARANTEES, SAMPLED_GUARANTEES, text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
 import { sampleSize } from '../../support/sample.ts'
@@ -32,28 +33,33 @@ test('a pattern without a match is reported until a topic matches', async () => 
   expect(messages).toEqual(resolved(/a topic that matches .*orders.*whole name/))
 })
 
-test('a merge that waits for a deleted topic is reported, and does not fetch in a busy loop', async () => {
-  const { send, start, cluster, remove, messages, admin } = await virtualStage({
-    a: 1,
-    b: 1,
-    idle: 1,
-  })
-  for (const topic of ['a', 'b']) {
-    await send(topic, Array(5000).fill('x'.repeat(1000)))
-    await cluster.pass(10)
-  }
-  let calls = 0
-  start((builder) =>
-    builder.stream(['a', 'b', 'idle'], text).foreachAsync(() => calls++ === 0 && admin.sleep(1000)),
-  )
-  await cluster.until(() => calls > 0)
-  await remove('a')
-  await cluster.pass(10_000)
-  const call = vi.spyOn(Link.prototype, 'call')
-  await cluster.pass(10_000)
-  expect(call.mock.calls.filter(([{ api }]) => api.name === 'Fetch').length).toBeLessThan(30)
-  expect(messages).toEqual([expect.stringContaining('topic a does not exist')])
-})
+fullTest(
+  'a merge that waits for a deleted topic is reported, and does not fetch in a busy loop',
+  async () => {
+    const { send, start, cluster, remove, messages, admin } = await virtualStage({
+      a: 1,
+      b: 1,
+      idle: 1,
+    })
+    for (const topic of ['a', 'b']) {
+      await send(topic, Array(5000).fill('x'.repeat(1000)))
+      await cluster.pass(10)
+    }
+    let calls = 0
+    start((builder) =>
+      builder
+        .stream(['a', 'b', 'idle'], text)
+        .foreachAsync(() => calls++ === 0 && admin.sleep(1000)),
+    )
+    await cluster.until(() => calls > 0)
+    await remove('a')
+    await cluster.pass(10_000)
+    const call = vi.spyOn(Link.prototype, 'call')
+    await cluster.pass(10_000)
+    expect(call.mock.calls.filter(([{ api }]) => api.name === 'Fetch').length).toBeLessThan(30)
+    expect(messages).toEqual([expect.stringContaining('topic a does not exist')])
+  },
+)
 
 test('an outage of the cluster is one warning for all topics', async () => {
   const { run, cluster, messages } = await virtualStage({ in: 3, other: 2, rows: 1 })

@@ -175,32 +175,35 @@ test('the error for a changelog record that cannot be restored names the store',
   await soon(() => expect(failed.mock.lastCall?.[0].message).toContain('changelog of store counts'))
 })
 
-test('global tables are stored on disk too, and serdes are prepared for the stored entries', async () => {
-  const { kafka, client, run } = await stage({ in: 1, rows: 2 })
-  const stateDir = directory()
-  const prepare = vi.fn(() => undefined)
-  const builder = new StreamsBuilder()
-  builder.globalTable('rows', {
-    key: Serdes.string,
-    value: { ...Serdes.string, prepare },
-    as: 'rows',
-  })
-  builder.stream('in', text).foreach(String)
-  await kafka.produce(
-    'rows',
-    { key: 'a', value: '1', partition: 0 },
-    { key: 'b', value: '2', partition: 1 },
-  )
-  await (await run(builder, { stateDir })).close()
-  prepare.mockClear()
-  const fetches = watchFetches(kafka, (await client.topic('rows')).topicId)
-  const rows = (await run(builder, { stateDir })).getKeyValueStore('rows', text.key, text.value)
-  expect([...rows.all()].join()).toBe('a,1,b,2')
-  expect(fetches()).not.toContain(0)
-  expect(prepare).toHaveBeenCalledTimes(2)
-})
+fullTest(
+  'global tables are stored on disk too, and serdes are prepared for the stored entries',
+  async () => {
+    const { kafka, client, run } = await stage({ in: 1, rows: 2 })
+    const stateDir = directory()
+    const prepare = vi.fn(() => undefined)
+    const builder = new StreamsBuilder()
+    builder.globalTable('rows', {
+      key: Serdes.string,
+      value: { ...Serdes.string, prepare },
+      as: 'rows',
+    })
+    builder.stream('in', text).foreach(String)
+    await kafka.produce(
+      'rows',
+      { key: 'a', value: '1', partition: 0 },
+      { key: 'b', value: '2', partition: 1 },
+    )
+    await (await run(builder, { stateDir })).close()
+    prepare.mockClear()
+    const fetches = watchFetches(kafka, (await client.topic('rows')).topicId)
+    const rows = (await run(builder, { stateDir })).getKeyValueStore('rows', text.key, text.value)
+    expect([...rows.all()].join()).toBe('a,1,b,2')
+    expect(fetches()).not.toContain(0)
+    expect(prepare).toHaveBeenCalledTimes(2)
+  },
+)
 
-test('a custom store is restored from its whole changelog at each start', async () => {
+fullTest('a custom store is restored from its whole changelog at each start', async () => {
   const { kafka, run } = await stage({ in: 2 })
   const stateDir = directory()
   const restore = vi.fn()
@@ -279,7 +282,7 @@ fullTest('a write from a timer after its task was closed does not reach the stor
   expect(countsOf(await run(builder, options))).toEqual({ b: 1 })
 })
 
-test('an in-memory store can still be queried after close', async () => {
+fullTest('an in-memory store can still be queried after close', async () => {
   const { kafka, run } = await stage({ in: 2, out: 1 })
   const streams = await run(counting())
   const counts = streams.getKeyValueStore('counts', Serdes.string, Serdes.long)

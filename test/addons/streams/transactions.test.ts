@@ -64,7 +64,7 @@ fullTest('100 partitions need no more connections or transactions than one', asy
   expect(hundred.transactions).toBeLessThanOrEqual(one.transactions + 1)
 })
 
-test('a job that writes nothing commits without a transaction', async () => {
+fullTest('a job that writes nothing commits without a transaction', async () => {
   const { kafka, run } = await stage({ in: 1 })
   const builder = new StreamsBuilder()
   reading(builder)
@@ -74,15 +74,18 @@ test('a job that writes nothing commits without a transaction', async () => {
   expect(kafka.requests('InitProducerId').filter(({ body }) => body.transactionalId)).toEqual([])
 })
 
-test('a single development broker needs no replicas, even if its coordinator is slow', async () => {
-  const config = { 'samsa.auto.create.wait': false }
-  const { kafka, run, results } = await stage({ in: 1, out: 1 }, { config })
-  const builder = new StreamsBuilder()
-  counting(builder)
-  await run(builder)
-  await kafka.produce('in', { key: 'k', value: 'x' })
-  expect(await results(1)).toEqual(['k=1'])
-})
+fullTest(
+  'a single development broker needs no replicas, even if its coordinator is slow',
+  async () => {
+    const config = { 'samsa.auto.create.wait': false }
+    const { kafka, run, results } = await stage({ in: 1, out: 1 }, { config })
+    const builder = new StreamsBuilder()
+    counting(builder)
+    await run(builder)
+    await kafka.produce('in', { key: 'k', value: 'x' })
+    expect(await results(1)).toEqual(['k=1'])
+  },
+)
 
 describe('without transactions', () => {
   const ADVICE = /Cannot use transactions.*processingGuarantee: 'at_least_once'/
@@ -159,7 +162,7 @@ describe('without transactions', () => {
     expect(tookMs).toBeLessThan(5000)
   })
 
-  test.each(['User:other', 'User:*'])(
+  sampledTest(2).each(['User:other', 'User:*'])(
     'Describe for only %s fails the start at once',
     async (principal) => {
       const harness = await harnessWith(
@@ -184,7 +187,7 @@ describe('without transactions', () => {
     },
   )
 
-  test('a coordinator that stays unavailable fails the start after the timeout', async () => {
+  fullTest('a coordinator that stays unavailable fails the start after the timeout', async () => {
     const harness = await harnessWith('transaction.state.log.replication.factor=3')
     // The application may not see the setting.
     const real = Link.prototype.call

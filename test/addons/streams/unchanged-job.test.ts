@@ -45,7 +45,7 @@ const JOBS = {
   'a global table': (b) => count(stream(b, 'a').leftJoin(b.globalTable('b', text), String, String)),
 }
 
-sampledTest(3).each(Object.keys(JOBS).flatMap((job) => ['a', 'b'].map((topic) => [job, topic])))(
+sampledTest(9).each(Object.keys(JOBS).flatMap((job) => ['a', 'b'].map((topic) => [job, topic])))(
   'a job with %s and input only in %s',
   async (job, topic) => {
     const { send, run, close, messages } = await virtualStage({ a: 1, b: 1 })

@@ -178,7 +178,7 @@ describe('a broker whose principal the controller denies', () => {
     return String(failure)
   }
 
-  test('names the denial and both remedies if its directory is empty', async () => {
+  fullTest('names the denial and both remedies if its directory is empty', async () => {
     expect(await failureOf('empty')).toMatch(
       /Cannot format .* denied .*CLUSTER_AUTHORIZATION_FAILED.*super\.users.*samsa\.cluster\.id/,
     )

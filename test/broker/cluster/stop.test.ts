@@ -11,6 +11,7 @@ import { FORWARDED_APIS } from '../../../src/broker/controller/calls.ts'
 import { controllerHandlers, handlers } from '../../../src/broker/handlers/index.ts'
 import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { type Fields, requestAbout } from '../../support/place-requests.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 
@@ -83,7 +84,7 @@ describe.each([
   { voters: 1, withAll: true },
   { voters: 1, withAll: false },
 ])('with $voters voters, if the cluster stops too: $withAll', ({ voters, withAll }) => {
-  test.each(NODES)('node %i completes every waiting request', async (id) => {
+  sampledTest(3).each(NODES)('node %i completes every waiting request', async (id) => {
     const { cluster, producer, place } = await startCluster(id, voters)
     for (const other of NODES) if (other !== id) cluster.pause(other)
     const served = [

@@ -10,6 +10,7 @@ import { errorName } from '../../../protocol/errors.ts'
 import { readFile, removeFile } from '../../../storage/fs/whole-file.ts'
 import { batchesIn, recordsIn } from '../../support/batches.ts'
 import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { append, createTopic, fetchDraft, fetched, offsetAt } from '../../support/requests.ts'
 import {
   enableShareGroups,
@@ -95,7 +96,7 @@ describe('a closed segment that is damaged while the broker runs', () => {
     expect(bench.lines.join('\n')).toContain('samsa log repair')
   })
 
-  test.each([
+  sampledTest(2).each([
     ['lower', 1],
     ['higher', 7],
   ])('does not skip the records of a batch whose base offset became %s', async (_, offset) => {

@@ -15,6 +15,7 @@ import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-al
 import { errors } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
 import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, fetched, newTopic, produceDraft } from '../../support/requests.ts'
 import { produced, read, readAll, sendFetch } from '../../support/requests.ts'
@@ -432,7 +433,7 @@ describe('shutdown and startup', () => {
     expect(readAll(link, 'letters')).toEqual(['a', 'd'])
   })
 
-  test('startup reports a full disk clearly, at whichever operation it occurs', async () => {
+  fullTest('startup reports a full disk clearly, at whichever operation it occurs', async () => {
     let wasReached = true
     for (let after = 0; wasReached; after += STRIDE) {
       bench = await BrokerHarness.start()

@@ -12,6 +12,7 @@ import { errorName } from '../../../protocol/errors.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { batchOf } from '../../support/batches.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import {
   append,
   createTopic,
@@ -315,7 +316,7 @@ describe('a move between directories', () => {
     expect(readAll(bench.link(), 't')).toEqual(['a'])
   })
 
-  test.each(['synced', 'written'] as const)(
+  sampledTest(2).each(['synced', 'written'] as const)(
     'loses nothing in a power loss at any operation (%s bytes survive)',
     async (survival) => {
       let ended = 0

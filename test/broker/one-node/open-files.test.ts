@@ -89,7 +89,7 @@ function stalledFetch() {
   return { link, resume }
 }
 
-sampledTest(2).each([
+sampledTest(4).each([
   ['without a session', {}],
   ['that opens a session', { sessionEpoch: 0 }],
   ['that waits for more bytes', { minBytes: 1 << 24, maxWaitMs: 500 }],
@@ -124,7 +124,7 @@ fullTest('clients that stop reading delay neither other clients nor appends', ()
   for (const { resume } of stalled) expect(valuesOf(resume())).toEqual(VALUES)
 })
 
-test('closes a stalled connection whose deleted files exceed the limit', () => {
+fullTest('closes a stalled connection whose deleted files exceed the limit', () => {
   const stalled = stalledFetch()
   const link = harness.link()
   deleteTopic(link, 't')

@@ -6,6 +6,7 @@ import { ResourceWaiter } from '../../../src/broker/partition/resource-waiter.ts
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { FsError } from '../../../storage/fs/fs-error.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const FULL = new FsError('ENOSPC', 'write', '/data/a')
 
@@ -39,25 +40,28 @@ function room() {
   return { clock, fs, memory, reopening, lines, resumed, add, looks }
 }
 
-test('resumes all waiters only once a megabyte can be written, and leaves no probe file', () => {
-  const { clock, fs, memory, add, resumed, lines } = room()
-  fs.limit('/data', 900_000)
-  for (const name of ['a', 'b', 'c', 'd', 'e']) add(name)
-  clock.advance(60_000)
-  expect([resumed, memory.readdir('/data')]).toEqual([[], []])
-  fs.limit('/data', 1_200_000)
-  clock.advance(500)
-  expect(resumed).toEqual(['a', 'b', 'c', 'd', 'e'])
-  expect(memory.readdir('/data')).toEqual([])
-  expect(lines).toEqual([
-    'error the disk of /data is full (900000 bytes left). Free some space, delete topics or ' +
-      'lower their retention. Writing will resume automatically.',
-    'info resumed writing to a, b, c and 2 more: disk space and file descriptors are available again',
-  ])
-  const operations = fs.operations.length
-  clock.advance(600_000)
-  expect(fs.operations.length).toBe(operations)
-})
+fullTest(
+  'resumes all waiters only once a megabyte can be written, and leaves no probe file',
+  () => {
+    const { clock, fs, memory, add, resumed, lines } = room()
+    fs.limit('/data', 900_000)
+    for (const name of ['a', 'b', 'c', 'd', 'e']) add(name)
+    clock.advance(60_000)
+    expect([resumed, memory.readdir('/data')]).toEqual([[], []])
+    fs.limit('/data', 1_200_000)
+    clock.advance(500)
+    expect(resumed).toEqual(['a', 'b', 'c', 'd', 'e'])
+    expect(memory.readdir('/data')).toEqual([])
+    expect(lines).toEqual([
+      'error the disk of /data is full (900000 bytes left). Free some space, delete topics or ' +
+        'lower their retention. Writing will resume automatically.',
+      'info resumed writing to a, b, c and 2 more: disk space and file descriptors are available again',
+    ])
+    const operations = fs.operations.length
+    clock.advance(600_000)
+    expect(fs.operations.length).toBe(operations)
+  },
+)
 
 test('a waiter that fails again waits for the next probe, as do those after it', () => {
   const { clock, add, resumed } = room()

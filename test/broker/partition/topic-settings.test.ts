@@ -8,6 +8,7 @@ import { buildBatch } from '../../../protocol/records/builder.ts'
 import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { batchesIn, batchOf, START_TIME } from '../../support/batches.ts'
 import { BROKER, changeConfig, DELETE, SET, TOPIC } from '../../support/configs.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import {
   append,
@@ -184,7 +185,7 @@ const CASES: readonly Case[] = [
 ]
 
 describe.each(CASES)('$keys.0', ({ keys, value, look, usual, changed }) => {
-  test.each([
+  sampledTest(3).each([
     ['the topic', TOPIC, 't'],
     ['the broker', BROKER, '1'],
     ['all brokers', BROKER, ''],

@@ -1,6 +1,7 @@
 // Tests what a run of `samsa compose` keeps of the previous override, after the project has changed.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { sampleSize } from '../../support/sample.ts'
 import { KAFKA, projectWith, type Services } from './harness.ts'
 
@@ -106,57 +107,62 @@ test('a second run changes nothing in a cluster that the user has configured', a
   expect(await run(services)).toEqual(first)
 })
 
-test('after the advice, every volume fits its broker, and no volume is removed needlessly', async () => {
-  let warnings = 0
-  for (let seed = 1; seed <= sampleSize(60); seed++) {
-    const random = seededRandom(seed)
-    const below = (limit: number) => random.uint32() % limit
-    const run = changingProject()
-    const hasIds = below(2) === 0
-    const disks = new Map<string, { id: string; voters: string[]; cluster: string }>()
-    const project: Services = { k0: broker(hasIds ? 0 : undefined) }
-    for (let step = 1; step <= 6; step++) {
-      const names = Object.keys(project)
-      const old = names[below(names.length)]
-      const change = below(6)
-      const id = (name: string) => (hasIds ? Number(name.slice(1)) : undefined)
-      if (change === 0 && names.length > 1) delete project[old]
-      else if (change === 1) project[old] = broker(id(old), {}, `zookeeper:2181/${below(2)}`)
-      else if (change === 2) project[old] = { ...project[old], profiles: ['more'] }
-      else project[`k${step}`] = broker(id(`k${step}`))
-      // Compose prints the services in alphabetical order, and a new one can come first.
-      const { nodes, advice, report } = await run(
-        Object.fromEntries(Object.entries(project).toReversed()),
-      )
-      const clusterOf = (name) => report.clusters.find((all) => all.includes(name)) ?? [name]
-      const misfits = () =>
-        nodes.filter(({ name, id: own, voters, volume }) => {
-          const disk = disks.get(volume)
-          if (disk === undefined) return false
-          const now = voters ?? [disk.id]
-          const grows = disk.voters.join() === disk.id && now.includes(disk.id)
+fullTest(
+  'after the advice, every volume fits its broker, and no volume is removed needlessly',
+  async () => {
+    let warnings = 0
+    for (let seed = 1; seed <= sampleSize(60); seed++) {
+      const random = seededRandom(seed)
+      const below = (limit: number) => random.uint32() % limit
+      const run = changingProject()
+      const hasIds = below(2) === 0
+      const disks = new Map<string, { id: string; voters: string[]; cluster: string }>()
+      const project: Services = { k0: broker(hasIds ? 0 : undefined) }
+      for (let step = 1; step <= 6; step++) {
+        const names = Object.keys(project)
+        const old = names[below(names.length)]
+        const change = below(6)
+        const id = (name: string) => (hasIds ? Number(name.slice(1)) : undefined)
+        if (change === 0 && names.length > 1) delete project[old]
+        else if (change === 1) project[old] = broker(id(old), {}, `zookeeper:2181/${below(2)}`)
+        else if (change === 2) project[old] = { ...project[old], profiles: ['more'] }
+        else project[`k${step}`] = broker(id(`k${step}`))
+        // Compose prints the services in alphabetical order, and a new one can come first.
+        const { nodes, advice, report } = await run(
+          Object.fromEntries(Object.entries(project).toReversed()),
+        )
+        const clusterOf = (name) => report.clusters.find((all) => all.includes(name)) ?? [name]
+        const misfits = () =>
+          nodes.filter(({ name, id: own, voters, volume }) => {
+            const disk = disks.get(volume)
+            if (disk === undefined) return false
+            const now = voters ?? [disk.id]
+            const grows = disk.voters.join() === disk.id && now.includes(disk.id)
+            const partners = nodes.filter((other) => clusterOf(name).includes(other.name))
+            const isMixed = partners.some(
+              (other) => (disks.get(other.volume) ?? disk).cluster !== disk.cluster,
+            )
+            return (
+              (own ?? disk.id) !== disk.id ||
+              (now.join() !== disk.voters.join() && !grows) ||
+              isMixed
+            )
+          })
+        const removed = /volume rm ([^']+)/.exec(advice)?.[1].split(' ') ?? []
+        const place = `seed ${seed}, step ${step}: ${advice}`
+        expect(removed.length > 0, place).toBe(misfits().length > 0)
+        if (removed.length > 0) warnings++
+        for (const volume of removed) disks.delete(volume.replace('shop_', ''))
+        expect(misfits(), place).toEqual([])
+        for (const { name, id: own, voters, volume } of nodes) {
           const partners = nodes.filter((other) => clusterOf(name).includes(other.name))
-          const isMixed = partners.some(
-            (other) => (disks.get(other.volume) ?? disk).cluster !== disk.cluster,
-          )
-          return (
-            (own ?? disk.id) !== disk.id || (now.join() !== disk.voters.join() && !grows) || isMixed
-          )
-        })
-      const removed = /volume rm ([^']+)/.exec(advice)?.[1].split(' ') ?? []
-      const place = `seed ${seed}, step ${step}: ${advice}`
-      expect(removed.length > 0, place).toBe(misfits().length > 0)
-      if (removed.length > 0) warnings++
-      for (const volume of removed) disks.delete(volume.replace('shop_', ''))
-      expect(misfits(), place).toEqual([])
-      for (const { name, id: own, voters, volume } of nodes) {
-        const partners = nodes.filter((other) => clusterOf(name).includes(other.name))
-        const cluster = partners.map((other) => disks.get(other.volume)?.cluster).find(Boolean)
-        const stored = own ?? disks.get(volume)?.id ?? '1'
-        const disk = { id: stored, voters: voters ?? [stored] }
-        disks.set(volume, { ...disk, cluster: cluster ?? `${name} ${step}` })
+          const cluster = partners.map((other) => disks.get(other.volume)?.cluster).find(Boolean)
+          const stored = own ?? disks.get(volume)?.id ?? '1'
+          const disk = { id: stored, voters: voters ?? [stored] }
+          disks.set(volume, { ...disk, cluster: cluster ?? `${name} ${step}` })
+        }
       }
     }
-  }
-  expect(warnings).toBeGreaterThan(sampleSize(20))
-})
+    expect(warnings).toBeGreaterThan(sampleSize(20))
+  },
+)

@@ -20,7 +20,7 @@ import { skipWithout, skipWithoutPrograms } from '../../support/platform.ts'
 import { listFiles, root } from '../../support/source-tree.ts'
 import { temporaryFolder } from '../exercise/temporary-folder.ts'
 import { fakeContext } from '../fake-context.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))
 
@@ -80,32 +80,35 @@ test('says that a package without examples has none', async () => {
   expect(error).toContain('do not include the examples')
 })
 
-test.each(EXAMPLES)('a copy of $name has every file and package that it uses', async ({ name }) => {
-  const folder = temporaryFolder()
-  expect((await example(['copy', name, folder])).code).toBe(0)
-  const files = readFiles(folder)
-  const own = JSON.parse(String(files.get('package.json')))
-  const { samsa, ...libraries } = { ...own.dependencies, ...own.devDependencies }
-  expect(path.resolve(samsa.replace('file:', ''))).toBe(root)
-  expect(manifest.devDependencies).toMatchObject(libraries)
+sampledTest(4).each(EXAMPLES)(
+  'a copy of $name has every file and package that it uses',
+  async ({ name }) => {
+    const folder = temporaryFolder()
+    expect((await example(['copy', name, folder])).code).toBe(0)
+    const files = readFiles(folder)
+    const own = JSON.parse(String(files.get('package.json')))
+    const { samsa, ...libraries } = { ...own.dependencies, ...own.devDependencies }
+    expect(path.resolve(samsa.replace('file:', ''))).toBe(root)
+    expect(manifest.devDependencies).toMatchObject(libraries)
 
-  const missing = [...files].flatMap(([file, content]) => {
-    const used = (pattern: RegExp): string[] => content.toString().match(pattern) ?? []
-    const exists = (target: string) =>
-      target.startsWith('node_modules/samsa/')
-        ? existsSync(path.join(root, target.slice('node_modules/samsa/'.length)))
-        : existsSync(path.join(folder, path.dirname(file), target))
-    return [
-      ...used(/(?<=(from |URL\()')\.[^']+|(?<=\. "\$here\/)[^"]+/g).filter((one) => !exists(one)),
-      ...used(/(?<=\$library\/)root\.sh/g).filter((one) => !files.has(`lib/${one}`)),
-      ...used(/(?<=^import .* from ')\w+(?=')/gm).filter((one) => !(one in own.dependencies)),
-      ...(file === 'README.md' ? used(/(?<=\]\()(?!http)[^)#]+/g) : []).filter(
-        (one) => !exists(one),
-      ),
-    ].map((target) => `${file} -> ${target}`)
-  })
-  expect(missing).toEqual([])
-})
+    const missing = [...files].flatMap(([file, content]) => {
+      const used = (pattern: RegExp): string[] => content.toString().match(pattern) ?? []
+      const exists = (target: string) =>
+        target.startsWith('node_modules/samsa/')
+          ? existsSync(path.join(root, target.slice('node_modules/samsa/'.length)))
+          : existsSync(path.join(folder, path.dirname(file), target))
+      return [
+        ...used(/(?<=(from |URL\()')\.[^']+|(?<=\. "\$here\/)[^"]+/g).filter((one) => !exists(one)),
+        ...used(/(?<=\$library\/)root\.sh/g).filter((one) => !files.has(`lib/${one}`)),
+        ...used(/(?<=^import .* from ')\w+(?=')/gm).filter((one) => !(one in own.dependencies)),
+        ...(file === 'README.md' ? used(/(?<=\]\()(?!http)[^)#]+/g) : []).filter(
+          (one) => !exists(one),
+        ),
+      ].map((target) => `${file} -> ${target}`)
+    })
+    expect(missing).toEqual([])
+  },
+)
 
 test.each(EXAMPLES)(
   'no command in a copy of $name can download another `samsa`',
@@ -172,7 +175,7 @@ test('an installed Samsa puts itself into the copy as a tarball', async (context
   expect(texts(path.join(cwd, 'package'))).toEqual(texts(installed))
 })
 
-sampledTest(3).for([['activity', 'lib'], ['metrics', 'lib'], ['metrics']])(
+fullTest.for([['activity', 'lib'], ['metrics', 'lib'], ['metrics']])(
   'an incomplete manual copy of %s names samsa example copy',
   (names, context) => {
     skipWithout(context, 'shell')

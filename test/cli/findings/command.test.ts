@@ -20,6 +20,7 @@ import type { StartBroker } from '../../../src/cli/start/running-broker.ts'
 import { connectClient, produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { fakeContext } from '../fake-context.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { newTopic } from '../../support/requests.ts'
 import { Coordinator } from '../../../src/client/connection/coordinator.ts'
 
@@ -50,22 +51,31 @@ async function started(words: string[] = [], starter: StartBroker = startBroker,
   return { client, run, stop }
 }
 
-test.each([0, 1])('names a record without a key that was sent with acks=%d', async (acks) => {
-  const { openConsole } = WITHOUT_PROCESS
-  const { client, run, stop } = await started([], startBroker, { openConsole })
-  const configs = [{ name: 'cleanup.policy', value: 'compact' }]
-  const topic = { name: 'users', numPartitions: 1, replicationFactor: 1, assignments: [], configs }
-  await client.send(CreateTopics, { topics: [topic], timeoutMs: 30_000 })
-  expect((await run('findings')).out).toMatch(/^No warnings/)
-  const topicData = [
-    { name: 'users', partitionData: [{ index: 0, records: buildBatch([RECORD]) }] },
-  ]
-  await client.send(Produce, { acks, timeoutMs: 30_000, topicData }, { version: 9 }).catch(String)
-  expect(JSON.parse((await run('findings --json')).out).warnings).toMatchObject([
-    { error: 'INVALID_RECORD', clientId: 'shop', topic: 'users' },
-  ])
-  expect(await stop()).toMatch(/Fix: Every record .* key\.\n {2}See .*findings\.md#client-error/)
-})
+sampledTest(2).each([0, 1])(
+  'names a record without a key that was sent with acks=%d',
+  async (acks) => {
+    const { openConsole } = WITHOUT_PROCESS
+    const { client, run, stop } = await started([], startBroker, { openConsole })
+    const configs = [{ name: 'cleanup.policy', value: 'compact' }]
+    const topic = {
+      name: 'users',
+      numPartitions: 1,
+      replicationFactor: 1,
+      assignments: [],
+      configs,
+    }
+    await client.send(CreateTopics, { topics: [topic], timeoutMs: 30_000 })
+    expect((await run('findings')).out).toMatch(/^No warnings/)
+    const topicData = [
+      { name: 'users', partitionData: [{ index: 0, records: buildBatch([RECORD]) }] },
+    ]
+    await client.send(Produce, { acks, timeoutMs: 30_000, topicData }, { version: 9 }).catch(String)
+    expect(JSON.parse((await run('findings --json')).out).warnings).toMatchObject([
+      { error: 'INVALID_RECORD', clientId: 'shop', topic: 'users' },
+    ])
+    expect(await stop()).toMatch(/Fix: Every record .* key\.\n {2}See .*findings\.md#client-error/)
+  },
+)
 
 test('names the client that auto-created topics, in a report of any size', async () => {
   const { client, run, stop } = await started()

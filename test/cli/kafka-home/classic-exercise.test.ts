@@ -12,7 +12,7 @@ import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { fakeContext } from '../fake-context.ts'
 import { stepUntil, tick } from '../../support/until.ts'
-import { fullTest, sampledTest } from '../../support/full-test.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 beforeAll(() =>
   Promise.all(
@@ -90,7 +90,7 @@ function classroom() {
   return { server, running, tool, wait }
 }
 
-sampledTest(3).each([0, 1, 2])(
+fullTest.each([0, 1, 2])(
   'a group from before the copies continues without broker %i',
   async (id) => {
     const { running, tool, wait } = classroom()

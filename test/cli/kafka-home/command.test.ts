@@ -15,6 +15,7 @@ import { loadConfig } from '../../../src/config/load.ts'
 import { rejectUnsupported } from '../../../src/config/supported.ts'
 import { zooKeeperNotice } from '../../../src/config/zookeeper.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -149,20 +150,23 @@ test('copies the reason for a failed start to server.log', async () => {
   expect(appended).toEqual([['/server.log', context.printed.error]])
 })
 
-test.for(['3', '4'])('the missing scripts of layout %s name an alternative', (layout, context) => {
-  skipWithout(context, 'shell')
-  const home = scratchDirectory()
-  create(home, '--layout', layout)
-  const run = (name: string) => spawnSync(`${home}/bin/${name}.sh`, ['x'], { encoding: 'utf8' })
-  const failure = (text: string) => ({
-    status: 127,
-    stdout: '',
-    stderr: expect.stringContaining(text),
-  })
-  expect(run('connect-standalone')).toMatchObject(failure("Apache Kafka's download"))
-  if (layout === '3') expect(run('zookeeper-shell')).toMatchObject(failure('list-endpoints'))
-  else expect(readdirSync(`${home}/bin`).join()).not.toContain('zookeeper')
-})
+sampledTest(2).for(['3', '4'])(
+  'the missing scripts of layout %s name an alternative',
+  (layout, context) => {
+    skipWithout(context, 'shell')
+    const home = scratchDirectory()
+    create(home, '--layout', layout)
+    const run = (name: string) => spawnSync(`${home}/bin/${name}.sh`, ['x'], { encoding: 'utf8' })
+    const failure = (text: string) => ({
+      status: 127,
+      stdout: '',
+      stderr: expect.stringContaining(text),
+    })
+    expect(run('connect-standalone')).toMatchObject(failure("Apache Kafka's download"))
+    if (layout === '3') expect(run('zookeeper-shell')).toMatchObject(failure('list-endpoints'))
+    else expect(readdirSync(`${home}/bin`).join()).not.toContain('zookeeper')
+  },
+)
 
 test("a missing script does not hide Apache Kafka's, which is later on the PATH", (context) => {
   skipWithout(context, 'shell')

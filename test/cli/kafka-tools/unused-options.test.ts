@@ -10,7 +10,7 @@ import { sampleOf } from '../../support/sample.ts'
 const RUNS_ONLY_ONCE = /^\S+ --(delete|remove|expire|create)/
 const lines = (await commandLines()).filter(({ ownOption }) => ownOption !== undefined)
 
-sampledTest(3).each(Object.keys(TOOLS))('%s reads the options that it declares', async (name) => {
+sampledTest(8).each(Object.keys(TOOLS))('%s reads the options that it declares', async (name) => {
   const tool = await TOOLS[name]!()
   let sandbox = await Sandbox.start()
   onTestFinished(() => sandbox.stop())
@@ -48,7 +48,7 @@ afterAll(() => shared.stop())
 const offsets = (...all: number[]) =>
   JSON.stringify({ partitions: all.map((offset) => ({ topic: 't', partition: 0, offset })) })
 
-sampledTest(4).each([
+sampledTest(10).each([
   [
     'topics --list --partitions 3',
     0,

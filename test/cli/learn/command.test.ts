@@ -6,6 +6,7 @@ import { readText } from '../../../src/config/text-file.ts'
 import { bookmarksOf, readLog } from '../../../src/addons/lab/bookmarks.ts'
 import { learn, learnDeclaration } from '../../../src/cli/learn/command.ts'
 import { fakeContext } from '../fake-context.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 test('samsa learn takes optional lesson files as operands', () => {
   expect(parseArguments(learnDeclaration, []).operands).toEqual([])
@@ -159,7 +160,7 @@ test('--lesson prints a link to that lesson on the port in use', async () => {
   await expect(learn(context, ['--lesson', '2'])).rejects.toThrow(/'2' for --lesson.*01-log/)
 })
 
-test.for([
+sampledTest(4).for([
   ['topic: a, min.insync.replica=2\n## S', /mine\.md: Cannot create topic a: .*insync\.replica\b/],
   ['broker: num.partition=2\n## S', /num\.partition \(from a “broker:” line\)/],
   ['begin: at startup\ntopic: a, 5 replicas\n## S', /is not created.*gets 3 replicas/],

@@ -61,7 +61,7 @@ shown(slave)`
   )
 })
 
-sampledTest(3).for([
+sampledTest(6).for([
   ['exits', '', /^True 0\n$/],
   ['has an exit listener', "process.on('exit', () => execSync('true'))", /^True 0\n$/],
   ['prints at its exit', "process.on('exit', () => writeSync(2, 'bye'))", /^True 0\nbye$/],
@@ -87,16 +87,19 @@ shown(master)`
   expect(await onTerminal(context, await programAroundMain(script), driver)).toMatch(expected)
 })
 
-test('samsa run in a pipeline restores a terminal that its command left raw', async (context) => {
-  const script = `
+fullTest(
+  'samsa run in a pipeline restores a terminal that its command left raw',
+  async (context) => {
+    const script = `
     process.argv.push('run', '--', 'sh', '-c', 'stty raw -echo; exit 3')
     main()`
-  const driver = `
+    const driver = `
 normal = termios.tcgetattr(slave)
 print(subprocess.run(command, stdin=slave, stdout=PIPE, stderr=PIPE).returncode)
 print(termios.tcgetattr(slave) == normal)`
-  expect(await onTerminal(context, await programAroundMain(script), driver)).toBe('3\nTrue\n')
-})
+    expect(await onTerminal(context, await programAroundMain(script), driver)).toBe('3\nTrue\n')
+  },
+)
 
 test('counts the dropped lines of an unread log, and keeps room for an error', async (context) => {
   skipWithout(context, 'signals')

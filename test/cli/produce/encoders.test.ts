@@ -5,7 +5,7 @@ import { runCommand } from '../../../src/cli/commands.ts'
 import type { CommandContext } from '../../../src/cli/shared/context.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { stablePort } from '../../support/port.ts'
 import { fakeContext } from '../fake-context.ts'
 
@@ -42,7 +42,7 @@ async function setUp(options = {}, schema: object = ORDER) {
   return Object.assign(samsa, { kafka, register, registryUrl: kafka.schemaRegistryUrl })
 }
 
-sampledTest(3).each([
+sampledTest(6).each([
   ['orders', '{"id":7}', ENCODED],
   ['orders --format values', '{"id":7}', ENCODED],
   ['orders --format table', 'id\n7', ENCODED],
@@ -165,7 +165,7 @@ test('consume decodes for a terminal, and accepts bytes that only look like a sc
   })
 })
 
-sampledTest(2).each(['--json', '--format records'])(
+fullTest.each(['--json', '--format records'])(
   'produce %s encodes a decoded record with its own schema, unless an option names one',
   async (format) => {
     const samsa = await setUp()

@@ -1,6 +1,7 @@
 // `samsa produce --format` checks a file before it sends a record, and skips the bad rows of a pipe.
 import { beforeEach, expect, test } from 'vitest'
 import { BrokerHarness } from '../../support/broker-harness.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { createTopic } from '../../support/requests.ts'
 import { launch, run } from '../run-client-command.ts'
 
@@ -20,7 +21,7 @@ function runWithFile(line: string, content: string | Buffer) {
 
 const stored = async () => (await run(harness, 'consume t --from-beginning')).out
 
-test.each([
+sampledTest(3).each([
   ['', Buffer.from('id,name\n1,Ann\n2,Ren\xe9\n', 'latin1'), '--encoding windows-1252'],
   [' --numbers n', 'id\tn\na\t1.250\nb\t12,5\n', '--decimal ,'],
   [' --timestamp-field n', 'id,n\na,1/1/2020\nb,1/2/2020\n', '--date-order mdy'],
@@ -37,7 +38,7 @@ test.each([
   expect((await stored()).trim().split('\n')).toHaveLength(2)
 })
 
-test.each([
+sampledTest(4).each([
   ['cleanup.policy=compact', '--key-field id', ',now', 'A compacted topic needs keys'],
   ['max.message.bytes=200', '--key-field id', `${'x'.repeat(99)},now`, 'max.message.bytes'],
   ['retention.ms=-1', '--timestamp-field at', 'b,2200-01-01', 'too far in the future'],
@@ -49,7 +50,7 @@ test.each([
   expect(await stored()).toBe('')
 })
 
-test('reports skipped rows once, and the progress of a long check', async () => {
+fullTest('reports skipped rows once, and the progress of a long check', async () => {
   const input = async function* () {
     yield Buffer.from(`Title\na,b\n${'x,1\n'.repeat(20_000)}`)
     harness.clock.advance(2000)
@@ -91,7 +92,7 @@ test('rejects a line of --json with too many values before parsing it', async ()
   )
 })
 
-test.each(['t', 'missing'])(
+sampledTest(2).each(['t', 'missing'])(
   'sends nothing to %s if a later record has no partition there',
   async (topic) => {
     const command = `produce ${topic} --format records`

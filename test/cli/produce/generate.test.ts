@@ -10,6 +10,7 @@ import { startBroker } from '../../../src/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { fakeContext } from '../fake-context.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 const idSchema = (bounds) =>
   JSON.stringify({
@@ -70,7 +71,7 @@ test('sends the same records for the same random seed and start time', async () 
   })
 })
 
-test.each([
+sampledTest(4).each([
   ['bounded.json --key-field id --generate 300', 1],
   ['bounded.json --key-field id --generate 2', 0],
   ['bounded.json --key-field n --generate 300', 0],
@@ -83,7 +84,7 @@ test.each([
   expect([code, error.split('keys repeat').length - 1]).toEqual([0, count])
 })
 
-test('rejects a start time only if retention can delete the records', async () => {
+fullTest('rejects a start time only if retention can delete the records', async () => {
   const config = { 'samsa.record.age': 'timestamp' }
   const broker = await startBroker({ memory: true, port: 0, config })
   onTestFinished(() => broker.stop())
@@ -172,7 +173,7 @@ test('a filter on the value ignores a numeric key that looks like a schema ID', 
   expect(await run(consume, line)).toEqual({ code: 0, out: '01', error: '' })
 })
 
-test('--keys-from fills a field with the current keys of another topic', async () => {
+fullTest('--keys-from fills a field with the current keys of another topic', async () => {
   const cities = ['Rome', '7', 'Gone'].map((key) => ({ key, value: 'x' }))
   await kafka.produce('cities', ...cities, { key: 'Gone', value: null })
   const line = 'visits @ --value-schema /a.proto --generate 50 --random-seed 1 --keys-from city='

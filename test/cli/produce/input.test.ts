@@ -107,7 +107,7 @@ test('produce reads a table, and reports a bad row without losing the others', a
   expect(out).toBe('007={"id":"007","n":1}\n8={"id":"8","n":3}\n')
 })
 
-test.each([
+sampledTest(3).each([
   ['--json', '{"id":1}', 'pass: --format values (without --json)'],
   ['--json', '{\n"value": 1\n}', 'Pass --format records instead of --json'],
   ['--json', '[{"value": 1},\n{"value": 2}]', 'Pass --format records instead of --json'],
@@ -186,7 +186,7 @@ test.each([
   expect(error).toMatch(/before 1970.*\n0 records sent/)
 })
 
-test.each([
+sampledTest(3).each([
   ['t', 600_000, 'exceeds'],
   ['t', 1_100_000, 'over 1100000 values'],
   ['missing', 1_100_000, 'over 1100000 values'],

@@ -104,7 +104,7 @@ sampledTest(4).each<[string, string, Handler]>([
   expect(await play(relay(handle))).toMatchObject({ verdicts })
 })
 
-sampledTest(4).each<[string, string, Handler, string[]]>([
+fullTest.each<[string, string, Handler, string[]]>([
   ['stops early', 'safe bills', rebuilding, ['a']],
   ['sends more input', 'lost bills', swallowing, ['a', 'b', 'c']],
   ['sends its input again', 'undecided bills', swallowing, ['a', 'a']],
@@ -334,7 +334,7 @@ sampledTest(4).each<[string, string, (given) => Promise<unknown>]>([
   expect(result).toMatchObject({ verdicts })
 })
 
-test('explains why a consumer that exits without committing is undecided', async () => {
+fullTest('explains why a consumer that exits without committing is undecided', async () => {
   const { text, verdicts } = await play(async (kafka) => {
     const [client, send] = [await connect(kafka), await startSender(kafka)]
     const consumer = new Consumer({ client, codecs, groupId: 'billing', reset: () => 'earliest' })
@@ -351,7 +351,7 @@ test('explains why a consumer that exits without committing is undecided', async
   expect(text.replaceAll(/\s+/g, ' ')).toContain('stopped itself or the test ended it')
 })
 
-sampledTest(2).each([
+fullTest.each([
   ['has another name', 'orders', 'k', 'billing-producer', 'lost bills'],
   ['holds another key', 'news', 'other', 'rdkafka', 'lost bills'],
   ['may be the writer', 'news', 'k', 'rdkafka', 'undecided bills'],
@@ -434,7 +434,7 @@ fullTest.each([
   expect(executions).toBe(count)
 })
 
-sampledTest(4).each([
+fullTest.each([
   ['its key', { key: 'key-1', value: 'bill' }, 'lost bills'],
   ['its value', { value: 'order 4711' }, 'lost bills'],
   ['its key in the value', { value: 'bill for key-1' }, 'lost bills'],
@@ -452,20 +452,23 @@ sampledTest(4).each([
   expect(/also writes\s+without\s+an\s+input/.test(text)).toBe(expected !== 'lost bills')
 })
 
-test('names a skipped topic that the same consumer reads, even if the round fails', async () => {
-  const { text, results } = await play(async (kafka) => {
-    const app = await startConsumer(kafka, { topics: ['orders', 'audit'], commit: false })
-    const send = await startSender(kafka)
-    await kafka.produce('orders', 'a')
-    await eventually(() => app.values.length === 1)
-    await send('audit', 'a')
-    await send('bills', 'a').catch(String)
-    await app.consumer.commit()
-  })
-  expect(text).toMatch(/tried 1 of 1 output, skipped 1 other topic.*LOST/s)
-  expect(text).toMatch(/Not tried: A consumer of group billing reads both orders and audit/)
-  expect(JSON.stringify(results)).not.toContain('--spare-readers')
-})
+fullTest(
+  'names a skipped topic that the same consumer reads, even if the round fails',
+  async () => {
+    const { text, results } = await play(async (kafka) => {
+      const app = await startConsumer(kafka, { topics: ['orders', 'audit'], commit: false })
+      const send = await startSender(kafka)
+      await kafka.produce('orders', 'a')
+      await eventually(() => app.values.length === 1)
+      await send('audit', 'a')
+      await send('bills', 'a').catch(String)
+      await app.consumer.commit()
+    })
+    expect(text).toMatch(/tried 1 of 1 output, skipped 1 other topic.*LOST/s)
+    expect(text).toMatch(/Not tried: A consumer of group billing reads both orders and audit/)
+    expect(JSON.stringify(results)).not.toContain('--spare-readers')
+  },
+)
 
 fullTest.each([
   ['of the same group', ['news', 'orders']],
@@ -508,7 +511,7 @@ fullTest.each([
 })
 
 // The writers of kafka-go share their connections by default.
-sampledTest(2).each([
+fullTest.each([
   [true, 'The writes to orders and bills came over the same connection'],
   [false, 'The writes to orders and bills have the same client ID (sender)'],
 ])('says what the input and a possible output share (connection: %s)', async (isShared, reason) => {

@@ -141,31 +141,36 @@ test('redeliver says which records arrived twice, and of how many', async () => 
   ])
 })
 
-test('a record that the application writes again gives a warning, even if it passes', async () => {
-  const ship: Command = async (environment) => {
-    const client = clientOf(environment['KAFKA_BROKERS'])
-    const producer = client.producer({ createPartitioner: Partitioners.DefaultPartitioner })
-    await producer.connect()
-    const [order] = await producer.send({ topic: 'orders', messages: [{ value: 'tea' }] })
-    // One shipment for each copy of the order.
-    const shipment = { key: '7', value: `secret ${crypto.randomUUID()}` }
-    const messages = Array.from({ length: Number(order.baseOffset) + 1 }, () => shipment)
-    await producer.send({ topic: 'shipments', messages })
-    await producer.disconnect()
-    return 0
-  }
-  const flags = '--chaos-only lost-ack --topic shipments --report /out/report.json'
-  const { exitCode, runs, error, report } = await samsaRun(flags, ship)
-  expect([exitCode, runs]).toEqual([0, 3])
-  expect(error).toMatch('  lost-ack    shipments: 2 records for key 7, but 1 without the hazard.\n')
-  expect(report().outputWarnings).toMatchObject([
-    { round: 'lost-ack', topic: 'shipments', change: 'more', records: 2, calmRecords: 1 },
-  ])
-  expect(JSON.stringify(report())).not.toMatch('secret')
-  expect(await samsaRun(`${flags} --strict`, ship)).toMatchObject({ exitCode: 1 })
-  const spared = await samsaRun(`${flags} --strict --spare-topic ship*`, ship)
-  expect(spared).toMatchObject({ exitCode: 0, runs: 2 })
-})
+fullTest(
+  'a record that the application writes again gives a warning, even if it passes',
+  async () => {
+    const ship: Command = async (environment) => {
+      const client = clientOf(environment['KAFKA_BROKERS'])
+      const producer = client.producer({ createPartitioner: Partitioners.DefaultPartitioner })
+      await producer.connect()
+      const [order] = await producer.send({ topic: 'orders', messages: [{ value: 'tea' }] })
+      // One shipment for each copy of the order.
+      const shipment = { key: '7', value: `secret ${crypto.randomUUID()}` }
+      const messages = Array.from({ length: Number(order.baseOffset) + 1 }, () => shipment)
+      await producer.send({ topic: 'shipments', messages })
+      await producer.disconnect()
+      return 0
+    }
+    const flags = '--chaos-only lost-ack --topic shipments --report /out/report.json'
+    const { exitCode, runs, error, report } = await samsaRun(flags, ship)
+    expect([exitCode, runs]).toEqual([0, 3])
+    expect(error).toMatch(
+      '  lost-ack    shipments: 2 records for key 7, but 1 without the hazard.\n',
+    )
+    expect(report().outputWarnings).toMatchObject([
+      { round: 'lost-ack', topic: 'shipments', change: 'more', records: 2, calmRecords: 1 },
+    ])
+    expect(JSON.stringify(report())).not.toMatch('secret')
+    expect(await samsaRun(`${flags} --strict`, ship)).toMatchObject({ exitCode: 1 })
+    const spared = await samsaRun(`${flags} --strict --spare-topic ship*`, ship)
+    expect(spared).toMatchObject({ exitCode: 0, runs: 2 })
+  },
+)
 
 fullTest('a named cluster gets the hazards, even if it is stopped early', async () => {
   const { error } = await samsaRun('--chaos-only lost-ack', async (environment) => {
@@ -273,7 +278,7 @@ async function mistypeTopic(servers: string): Promise<number> {
   return 0
 }
 
-test('findings are printed after a run, and fail it only with --fail-on-findings', async () => {
+fullTest('findings are printed after a run, and fail it only with --fail-on-findings', async () => {
   const command: Command = (environment) => mistypeTopic(environment['KAFKA_BROKERS'])
   const plain = await samsaRun('--report /out/report.json', command)
   expect(plain.error).toMatch(/^samsa: 1 finding .*\n +mistyped-topic\n/)

@@ -9,6 +9,7 @@ import { runCommand } from '../../../src/cli/commands.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { freePorts } from '../../support/port.ts'
 import { occupy } from '../../testing/free-ports.ts'
 import { temporaryFolder } from '../exercise/temporary-folder.ts'
@@ -43,7 +44,7 @@ async function produceTo(address) {
   await producer.disconnect()
 }
 
-test('serves a hard-coded address in every chaos round', async () => {
+fullTest('serves a hard-coded address in every chaos round', async () => {
   const port = await freePorts(1)
   const command = vi.fn(() => produceTo(`localhost:${port}`))
   const flags = ['--port', port, '--topic', 'orders', '--chaos-only', 'lost-ack']
@@ -60,7 +61,7 @@ test('does not start the command if the port is taken', async () => {
   expect(error).toContain(`Port ${port} is taken, so the broker cannot listen on it.`)
 })
 
-test('--env sets variables to the address or to a template', async () => {
+fullTest('--env sets variables to the address or to a template', async () => {
   const templates = [
     'KAFKA',
     'URL=kafka://{host}:{port}',

@@ -35,7 +35,7 @@ async function run(flags, tests) {
 
 const QUIET = '--set=samsa.findings.ignore=began-at-end'
 
-sampledTest(3).each([
+sampledTest(9).each([
   [QUIET, BOTH],
   ['--like=4.0', BOTH],
   ['--like=3.9', [BOTH[1]]],
@@ -53,7 +53,7 @@ test('says nothing about values at the limits of Apache Kafka', async () => {
   expect(await run([QUIET], ({ KAFKA_BROKERS }) => useTwice(KAFKA_BROKERS, HOUR, 6000))).toBe('')
 })
 
-test.each([
+sampledTest(2).each([
   [[], {}, 0, [BOTH[0]]],
   [['--like=3.9'], {}, 0, []],
   [[], { 'message.timestamp.after.max.ms': `${3 * HOUR}` }, 0, []],
@@ -110,7 +110,7 @@ async function withKafkajs(flags, use) {
   return printed.replaceAll(/\s+/g, ' ')
 }
 
-test.each([
+sampledTest(4).each([
   [[], {}, /subscribe\(\) of kafkajs would throw/],
   [['--set=samsa.auto.create.wait=true'], {}, /^$/],
   [['--topic=t'], {}, /^$/],

@@ -7,7 +7,7 @@ import { memoryStore, openRegistryPort, Registry } from '../../../src/addons/reg
 import { runCommand } from '../../../src/cli/commands.ts'
 import { RestError } from '../../../src/net/rest/exchange.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { stablePort } from '../../support/port.ts'
 import { fakeContext } from '../fake-context.ts'
 
@@ -112,7 +112,7 @@ test('registers references, by following the advice of its errors', async () => 
   ])
 })
 
-sampledTest(2).each([false, true])(
+fullTest.each([false, true])(
   'check agrees with register (like Karapace: %s)',
   async (isLikeKarapace) => {
     const { samsa } = await setUp({ isLikeKarapace })
@@ -244,7 +244,7 @@ test('deletes softly unless --permanent is given, and continues after a missing 
   expect(await left(' --deleted')).toEqual([])
 })
 
-sampledTest(4).each([
+sampledTest(8).each([
   ['schemas o-value', 'Unknown action'],
   ['schemas delete', 'requires a subject'],
   ['schemas delete o-value --version 0', 'a positive integer or latest'],

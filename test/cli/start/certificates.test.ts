@@ -170,7 +170,7 @@ test('a security protocol mismatch is not reported as a missing broker', async (
   }
 })
 
-test.each(['TLSv1.2', 'TLSv1.3'])(
+sampledTest(2).each(['TLSv1.2', 'TLSv1.3'])(
   'a command without a certificate reports the %s alert at once',
   async (version) => {
     const file = folder()
@@ -218,7 +218,7 @@ sampledTest(5).each([
   expect(await visit(await networkOf(file, old, trusted), second.out)).toContain(cause)
 })
 
-test('a command reloads its key store and trust store when it connects', async () => {
+fullTest('a command reloads its key store and trust store when it connects', async () => {
   const file = folder()
   file('own.pem', next.store)
   file('trust.pem', NEW.certificate)
@@ -285,7 +285,7 @@ test('accepts an intermediate CA as the trust anchor, as Java does', async () =>
   expect(await visit(await networkOf(file, old, between.certificate), out)).not.toBe('served')
 })
 
-sampledTest(2).each([[[]], [['ssl.cipher.suites=TLS_AES_128_GCM_SHA256']]])(
+fullTest.each([[[]], [['ssl.cipher.suites=TLS_AES_128_GCM_SHA256']]])(
   'with SHA-1 stores and %j, accepts the same certificates as Java',
   async (set) => {
     const file = folder()

@@ -12,6 +12,7 @@ import { graphOf, warningCount } from '../../../src/addons/console/page/flow/gra
 import { brokerWarnings } from '../../../src/addons/console/problems.ts'
 import type { ProblemsReport } from '../../../src/telemetry/problem.ts'
 import { batchOf } from '../../support/batches.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { append, createTopic, fetchDraft, newTopic, produceDraft } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { Consumer, Watched } from './watched.ts'
@@ -106,7 +107,7 @@ test('gives a consumer that prefetches two minutes for its next commit', async (
   expect((await current()).problems).toMatchObject([{ kind: 'stalled-group', offset: 1 }])
 })
 
-test.each<[string, (app: Consumer) => unknown]>([
+sampledTest(2).each<[string, (app: Consumer) => unknown]>([
   ['never commits', (app) => app.fetch(0).fetch(3)],
   ['commits only its start', (app) => app.commit(0).fetch(0).fetch(3)],
   ['is idle', (app) => app.fetch(0).commit(3).fetch(3)],
@@ -149,7 +150,7 @@ test('names the transaction that blocks a read_committed group, until it ends', 
   expect((await current()).warnings).toEqual([])
 })
 
-test.each(['orders', 'payments'])(
+sampledTest(2).each(['orders', 'payments'])(
   'an old transaction is only a notice while its producer keeps writing to %s',
   async (topic) => {
     const producer = startProducer()

@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { type Docker, runWithDocker } from '../docker-client.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { fakeEngine, buildResponse } from './fake-engine.ts'
 import { skipWithout } from '../../support/platform.ts'
 
@@ -35,7 +36,7 @@ async function mappedPort(docker: Docker): Promise<number> {
 
 const echo = (port: number, message: string) => text(connect(port, '127.0.0.1').end(message))
 
-test.each(['TESTCONTAINERS_HOST_OVERRIDE', 'TC_HOST'])(
+sampledTest(2).each(['TESTCONTAINERS_HOST_OVERRIDE', 'TC_HOST'])(
   'with %s, a real container is reachable on loopback until the run ends',
   async (variable) => {
     const { run } = await engineWithDatabase()

@@ -43,7 +43,7 @@ test('serves Kafka itself, and merges the lists of containers', async () => {
   })
 })
 
-test.for([
+sampledTest(2).for([
   [[], true],
   [['--kafka-image', 'redpandadata/redpanda'], false],
 ] as const)('with %j, passes Redpanda to the engine: %s', async ([more, isForwarded]) => {
@@ -63,7 +63,7 @@ test.for([
   expect(notices.includes('add --kafka-image docker.redpanda.com/')).toBe(isForwarded)
 })
 
-test('streams large bodies, and reports an engine that has failed', async () => {
+fullTest('streams large bodies, and reports an engine that has failed', async () => {
   const engine = await fakeEngine({
     'POST /build': (request, response) => request.pipe(response),
     'GET /info': (request) => request.socket.destroy(),

@@ -4,6 +4,7 @@ import path from 'node:path'
 import { startKafka } from 'samsa/testing'
 import { expect, test } from 'vitest'
 import { begin, run } from '../../support/command-line.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
 import { scratchCopy } from '../recorded.ts'
 
@@ -54,7 +55,7 @@ test('the seed loads in a fixture, and again after a reset', async () => {
   expect(await config.json()).toMatchObject({ compatibilityLevel: 'FULL' })
 })
 
-test('an export of the seeded broker is a seed with the same records', async () => {
+fullTest('an export of the seeded broker is a seed with the same records', async () => {
   const exported = path.join(scratchDirectory(), 'exported')
   await using first = await startKafka({ seed })
   const registry = ['--schema-registry', first.schemaRegistryUrl]
@@ -63,19 +64,22 @@ test('an export of the seeded broker is a seed with the same records', async () 
   await expectSeeded(second.bootstrapServers)
 })
 
-test('seeding that the release left unfinished resumes without gaps or duplicates', async () => {
-  const data = scratchCopy('6f18e020', 'interrupted/data')
-  const { context, ended } = begin(['start', '--seed', seed, '--data-dir', data, '--port', '0'])
-  try {
-    const ready = /\] started[\s\S]*?(localhost:\d+)/
-    await expect.poll(() => context.printed.out, { timeout: 100_000 }).toMatch(ready)
-    const at = ready.exec(context.printed.out)![1]!
-    await expectSeeded(at)
-    const groups = await run(['groups', 'list', '-b', at])
-    expect(groups).toContain('billing')
-    expect(groups).not.toContain('_samsa-seeding')
-  } finally {
-    context.signal('SIGTERM')
-    expect(await ended).toBe(0)
-  }
-})
+fullTest(
+  'seeding that the release left unfinished resumes without gaps or duplicates',
+  async () => {
+    const data = scratchCopy('6f18e020', 'interrupted/data')
+    const { context, ended } = begin(['start', '--seed', seed, '--data-dir', data, '--port', '0'])
+    try {
+      const ready = /\] started[\s\S]*?(localhost:\d+)/
+      await expect.poll(() => context.printed.out, { timeout: 100_000 }).toMatch(ready)
+      const at = ready.exec(context.printed.out)![1]!
+      await expectSeeded(at)
+      const groups = await run(['groups', 'list', '-b', at])
+      expect(groups).toContain('billing')
+      expect(groups).not.toContain('_samsa-seeding')
+    } finally {
+      context.signal('SIGTERM')
+      expect(await ended).toBe(0)
+    }
+  },
+)

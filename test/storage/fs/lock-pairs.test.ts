@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect } from 'vitest'
 import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { skipWithout, skipWithoutPrograms } from '../../support/platform.ts'
 import { ended, sourceProgram } from '../../support/source-process.ts'
@@ -106,14 +106,17 @@ function start(kind: Kind) {
   return { claim, release: () => claim(''), kill: () => (child.kill('SIGKILL'), ended(child)) }
 }
 
-sampledTest(5).for(PAIRS)('%s, then %s', async ([firstKind, secondKind, whileAlive, afterKill]) => {
-  const [first, second, directory] = [start(firstKind), start(secondKind), fresh()]
-  expect(await first.claim(directory)).toMatch(OWNER)
-  expect(await second.claim(directory)).toMatch(whileAlive)
-  await second.release()
-  await first.kill()
-  expect(await second.claim(directory)).toMatch(afterKill)
-})
+sampledTest(15).for(PAIRS)(
+  '%s, then %s',
+  async ([firstKind, secondKind, whileAlive, afterKill]) => {
+    const [first, second, directory] = [start(firstKind), start(secondKind), fresh()]
+    expect(await first.claim(directory)).toMatch(OWNER)
+    expect(await second.claim(directory)).toMatch(whileAlive)
+    await second.release()
+    await first.kill()
+    expect(await second.claim(directory)).toMatch(afterKill)
+  },
+)
 
 const EXCLUSIVE_PAIRS = PAIRS.filter(
   (pair) => !pair.includes(WARNED) && !pair.includes('no socket support'),
@@ -130,7 +133,7 @@ fullTest.for(EXCLUSIVE_PAIRS)('%s and %s at the same moment', async ([firstKind,
   }
 })
 
-test('both ways out of a stale socket in a sandbox work', async () => {
+fullTest('both ways out of a stale socket in a sandbox work', async () => {
   const [sandboxed, normal] = [start('sandboxed'), start('normal')]
   const remedies = [
     (directory: string) => normal.claim(directory).then(normal.release),

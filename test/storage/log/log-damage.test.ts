@@ -6,6 +6,7 @@ import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { readFile, removeFile, replaceFile } from '../../../storage/fs/whole-file.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { LogOptions } from '../../../storage/log/log.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { maxTimestampOffset, offsetForTimestamp } from './searches.ts'
 import { indexFaults } from './log-check.ts'
 import { LogKit, NOW, collect, records, replayed } from './log-kit.ts'
@@ -277,7 +278,7 @@ describe('an index of a sealed or of the active segment', () => {
 
 describe('the leader epoch checkpoint', () => {
   const truth = '0\n3\n0 0\n2 20\n5 40\n'
-  test.each([
+  sampledTest(3).each([
     ['from the future', '0\n4\n0 0\n2 20\n5 40\n9 77\n'],
     ['from the past', '0\n1\n0 0\n'],
     ['of another log', '0\n2\n1 0\n7 30\n'],

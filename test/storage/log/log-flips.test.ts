@@ -11,6 +11,7 @@ import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.
 import { LeaderEpochs } from '../../../storage/log/epochs.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { Log } from '../../../storage/log/log.ts'
+import { sampledTest } from '../../support/full-test.ts'
 import { offsetForTimestamp } from './searches.ts'
 import { verifyLog } from '../../../storage/inspect/verify.ts'
 import { seedsOf } from '../../support/seeds.ts'
@@ -208,67 +209,73 @@ const stops = [
 ] as const
 
 describe.each(seedsOf(1, 1))('seed %i: a flipped bit', (seed) => {
-  test.each(stops)('in an index or epoch checkpoint does not change any read ($scans)', (stop) => {
-    const plan = planOf(seed)
-    const kit = filledLog(plan)
-    kit.log.close()
-    kit.open({ recoveryPoint: kit.log.recoveryPoint })
-    const truth = truthOf(kit)
-    for (const [name, bytes] of truth.files) {
-      if (!/\.(index|timeindex|txnindex)$|^leader-epoch/.test(name)) continue
-      for (let at = 0; at < bytes.length; at += STRIDE) {
-        restore(kit, truth.files)
-        const flipped = Buffer.from(bytes)
-        const bit = plan.nextBit()
-        flipped[at]! ^= bit
-        writeFile(kit.memory, `${DIRECTORY}/${name}`, flipped)
-        try {
-          const told = LeaderEpochs.parse(flipped.toString())?.format()
-          const isTrue =
-            told === truth.epochs ||
-            (name.endsWith('.timeindex') && isStillTrue(truth, name, { at, flipped }))
-          if (!isTrue) expect(verifiedFiles(kit)).toContain(`${DIRECTORY}/${name}`)
-          kit.open({ ...stop, recoveryPoint: truth.end })
-          // The log trusts epochs that no scanned batch contradicts. Only verify detects the
-          // change.
-          const isBelieved = kit.log.leaderEpochs.format() === told
-          const { epochs } = isBelieved ? stateOf(kit.log) : truth
-          readThrough(kit.log, { ...truth, epochs })
-        } catch (error) {
-          throw new Error(`${name}, byte ${at}, bit ${bit}: ${String(error)}`, { cause: error })
+  sampledTest(2).each(stops)(
+    'in an index or epoch checkpoint does not change any read ($scans)',
+    (stop) => {
+      const plan = planOf(seed)
+      const kit = filledLog(plan)
+      kit.log.close()
+      kit.open({ recoveryPoint: kit.log.recoveryPoint })
+      const truth = truthOf(kit)
+      for (const [name, bytes] of truth.files) {
+        if (!/\.(index|timeindex|txnindex)$|^leader-epoch/.test(name)) continue
+        for (let at = 0; at < bytes.length; at += STRIDE) {
+          restore(kit, truth.files)
+          const flipped = Buffer.from(bytes)
+          const bit = plan.nextBit()
+          flipped[at]! ^= bit
+          writeFile(kit.memory, `${DIRECTORY}/${name}`, flipped)
+          try {
+            const told = LeaderEpochs.parse(flipped.toString())?.format()
+            const isTrue =
+              told === truth.epochs ||
+              (name.endsWith('.timeindex') && isStillTrue(truth, name, { at, flipped }))
+            if (!isTrue) expect(verifiedFiles(kit)).toContain(`${DIRECTORY}/${name}`)
+            kit.open({ ...stop, recoveryPoint: truth.end })
+            // The log trusts epochs that no scanned batch contradicts. Only verify detects the
+            // change.
+            const isBelieved = kit.log.leaderEpochs.format() === told
+            const { epochs } = isBelieved ? stateOf(kit.log) : truth
+            readThrough(kit.log, { ...truth, epochs })
+          } catch (error) {
+            throw new Error(`${name}, byte ${at}, bit ${bit}: ${String(error)}`, { cause: error })
+          }
+          kit.log.abandon()
         }
-        kit.log.abandon()
       }
-    }
-  })
+    },
+  )
 
-  test.each(stops)('in a producer snapshot is detected and causes a replay ($scans)', (stop) => {
-    const plan = planOf(seed)
-    const kit = filledLog(plan)
-    kit.log.close()
-    kit.open({ recoveryPoint: kit.log.recoveryPoint })
-    const truth = truthOf(kit)
-    const names = [...truth.files.keys()].filter((name) => name.endsWith('.snapshot'))
-    for (const name of names) {
-      const bytes = truth.files.get(name)!
-      for (let at = 0; at < bytes.length; at += STRIDE) {
-        restore(kit, truth.files)
-        const flipped = Buffer.from(bytes)
-        flipped[at]! ^= plan.nextBit()
-        writeFile(kit.memory, `${DIRECTORY}/${name}`, flipped)
-        kit.reports.length = 0
-        expect(verifiedFiles(kit)).toContain(`${DIRECTORY}/${name}`)
-        kit.open({ ...stop, recoveryPoint: truth.end })
-        readThrough(kit.log, truth)
-        const isRead = stop.cleanShutdown && name === names.at(-1)
-        const told = kit.reports.filter(({ what }) => what === 'snapshot dropped')
-        if (isRead) expect(told.map(({ file }) => file)).toEqual([`${DIRECTORY}/${name}`])
-        kit.log.abandon()
+  sampledTest(2).each(stops)(
+    'in a producer snapshot is detected and causes a replay ($scans)',
+    (stop) => {
+      const plan = planOf(seed)
+      const kit = filledLog(plan)
+      kit.log.close()
+      kit.open({ recoveryPoint: kit.log.recoveryPoint })
+      const truth = truthOf(kit)
+      const names = [...truth.files.keys()].filter((name) => name.endsWith('.snapshot'))
+      for (const name of names) {
+        const bytes = truth.files.get(name)!
+        for (let at = 0; at < bytes.length; at += STRIDE) {
+          restore(kit, truth.files)
+          const flipped = Buffer.from(bytes)
+          flipped[at]! ^= plan.nextBit()
+          writeFile(kit.memory, `${DIRECTORY}/${name}`, flipped)
+          kit.reports.length = 0
+          expect(verifiedFiles(kit)).toContain(`${DIRECTORY}/${name}`)
+          kit.open({ ...stop, recoveryPoint: truth.end })
+          readThrough(kit.log, truth)
+          const isRead = stop.cleanShutdown && name === names.at(-1)
+          const told = kit.reports.filter(({ what }) => what === 'snapshot dropped')
+          if (isRead) expect(told.map(({ file }) => file)).toEqual([`${DIRECTORY}/${name}`])
+          kit.log.abandon()
+        }
       }
-    }
-  })
+    },
+  )
 
-  test.each(stops)(
+  sampledTest(2).each(stops)(
     'in a segment is reported by file and byte, or affects only its batch ($scans)',
     (stop) => {
       const plan = planOf(seed)

@@ -16,6 +16,7 @@ import { Client } from '../../../src/client/index.ts'
 import { TopicRequests } from '../../../src/client/admin/topic-requests.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let kafka
 const open = []
@@ -127,7 +128,7 @@ test('aborts a transaction that exceeds its timeout', async () => {
   expect(await values('week')).toEqual(['committed', 'after'])
 })
 
-test('advancing the clock applies compaction and retention on every replica', async () => {
+fullTest('advancing the clock applies compaction and retention on every replica', async () => {
   const topics = { prices: { config: { 'cleanup.policy': 'compact' } }, week: 1 }
   const cluster = await startKafka({ brokers: 3, topics })
   onTestFinished(() => cluster.stop())

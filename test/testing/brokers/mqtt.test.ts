@@ -7,7 +7,7 @@ import { startKafka } from '../../../src/testing/index.ts'
 import { connectMqtt } from '../../support/mqtt-client.ts'
 import { sampleOf, sampleSize } from '../../support/sample.ts'
 import { captureWarnings } from '../capture-warnings.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 const mqttRoutes = ['up/+ => readings key={1}', 'down/{key} <= commands retain']
 
@@ -59,7 +59,7 @@ test('a reset ends disconnected sessions, and removes the last messages and will
   expect(await values('readings')).toEqual(['new'])
 })
 
-test.each(['up/+', '$share/all/up/+'])(
+sampledTest(2).each(['up/+', '$share/all/up/+'])(
   'a reset discards the queued and unacknowledged messages of %s',
   async (filter) => {
     const { kafka, connect } = await started()
@@ -88,7 +88,7 @@ fullTest('a reset unblocks a device whose message cannot be written anywhere', a
   expect(await values('readings')).toEqual(['new'])
 })
 
-test("a route with retain has the seed's records at the start and after a reset", async () => {
+fullTest("a route with retain has the seed's records at the start and after a reset", async () => {
   const seed = mkdtempSync(path.join(tmpdir(), 'samsa-mqtt-'))
   onTestFinished(() => rmSync(seed, { recursive: true }))
   writeFileSync(
@@ -119,7 +119,7 @@ test('clients stay connected while the broker restarts and its clock advances', 
   expect(Object.keys(await kafka.declareCurrentTopics())).toEqual(['mqtt'])
 })
 
-test("the port uses the broker's users, ACLs and certificate", async () => {
+fullTest("the port uses the broker's users, ACLs and certificate", async () => {
   const config = {
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'super.users': 'User:alice',

@@ -107,7 +107,7 @@ test('shows why the MQTT port has not routed a message', async () => {
   expect(lines[2]).toMatch(/key="elsewhere\/7" .* mqtt.error="no route matches the MQTT topic"$/)
 })
 
-test.each([
+sampledTest(2).each([
   ['reject', /^Group billing rejected orders-0@0\.$/],
   ['release', /^Group billing received orders-0@0 5 times\. .* probably failed each time\.$/],
 ])('explains a share consumer that responds with %s', async (type, headline) => {
@@ -171,7 +171,7 @@ test('says that a reader without read_committed sees an aborted record', async (
   )
 })
 
-sampledTest(4).each(Object.entries(TOPOLOGIES))('explains %s', async (_, topology) => {
+sampledTest(12).each(Object.entries(TOPOLOGIES))('explains %s', async (_, topology) => {
   const message = await failureOfTopology(topology, BRIEF.timeoutMs)
   expect(judgeTopology(topology, message), message).toBe('named')
 })

@@ -125,7 +125,7 @@ describe('a fault rule', () => {
     await requesting
   })
 
-  test('that hangs a request does not block the broker from stopping', async () => {
+  fullTest('that hangs a request does not block the broker from stopping', async () => {
     const other = await startKafka()
     const [host, port] = other.bootstrapServers.split(':')
     const bootstrap = [{ host, port: Number(port) }]

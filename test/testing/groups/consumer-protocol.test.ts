@@ -6,6 +6,7 @@ import { connectClient } from '../../../src/client/index.ts'
 import { LabConsumer } from '../../../src/simulation/clients/consumer-client.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let kafka
 const open = []
@@ -54,7 +55,7 @@ test('records sent after waitForGroup reach the members and are committed', asyn
   expect(await kafka.lag('billing')).toBe(0)
 })
 
-test('a member that survives a reset reads the records sent after it', async () => {
+fullTest('a member that survives a reset reads the records sent after it', async () => {
   const { values } = await consume('survivor')
   await kafka.waitForGroup('billing')
   await kafka.produce('orders', 'before')
@@ -73,7 +74,7 @@ test('reports lag after all members have left, also for topics without a commit'
   expect(await kafka.lag('billing')).toBe(2)
 })
 
-test('advancing the clock expires members, which then rejoin', async () => {
+fullTest('advancing the clock expires members, which then rejoin', async () => {
   await consume('sleeper')
   await kafka.waitForGroup('billing')
   const joins = () =>

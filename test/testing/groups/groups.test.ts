@@ -160,18 +160,21 @@ fullTest('counts a consumer that rejoined after its session expired only once', 
   expect(new Set(values)).toEqual(new Set(['after']))
 })
 
-test('a group whose first member has not finished joining does not count as up to date', async () => {
-  await kafka.produce('orders', 'tea')
-  // The first JoinGroup creates the group and returns a member ID. The second one would join it.
-  const fault = kafka.faults.add({
-    api: 'JoinGroup',
-    nth: 2,
-    then: { error: 'GROUP_AUTHORIZATION_FAILED' },
-  })
-  await (await consume('joining', 'orders')).run()
-  expect(fault.fired).toBe(1)
-  await expect(kafka.waitForNoLag('joining', { timeoutMs: 50 })).rejects.toThrow(WaitTimeout)
-})
+fullTest(
+  'a group whose first member has not finished joining does not count as up to date',
+  async () => {
+    await kafka.produce('orders', 'tea')
+    // The first JoinGroup creates the group and returns a member ID. The second one would join it.
+    const fault = kafka.faults.add({
+      api: 'JoinGroup',
+      nth: 2,
+      then: { error: 'GROUP_AUTHORIZATION_FAILED' },
+    })
+    await (await consume('joining', 'orders')).run()
+    expect(fault.fired).toBe(1)
+    await expect(kafka.waitForNoLag('joining', { timeoutMs: 50 })).rejects.toThrow(WaitTimeout)
+  },
+)
 
 fullTest('a timeout names the commit settings of librdkafka', async () => {
   const { consumer } = await consume('slow-commits', 'orders', { clientId: 'rdkafka' })

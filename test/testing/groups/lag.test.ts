@@ -17,6 +17,7 @@ import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import { startKafka, type TestKafka } from '../../../src/testing/index.ts'
 import { commitOffset } from '../commit-offset.ts'
 import { closeAll, connect } from '../hazards/clients.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const PATIENT = { timeoutMs: 20_000 }
 
@@ -182,7 +183,7 @@ test('a timeout says that a group is rebalancing', async () => {
   await own.send(LeaveGroup, { groupId: 'joining', memberId } as never, { to, version: 2 })
 })
 
-test('counts the lag in more topics than a connection allows requests', async () => {
+fullTest('counts the lag in more topics than a connection allows requests', async () => {
   const names = Array.from({ length: 1100 }, (_, i) => `topic-${i}`)
   const many = await startKafka({ topics: names })
   onTestFinished(() => many.stop())

@@ -8,7 +8,7 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { ACKNOWLEDGE } from '../../../src/broker/share/share-partition.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { ShareWorker } from '../../support/share-worker.ts'
-import { fullTest, sampledTest } from '../../support/full-test.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { captureWarnings } from '../capture-warnings.ts'
 
 const { accept, reject, release } = ACKNOWLEDGE
@@ -69,7 +69,7 @@ test('a record counts as lag until it is accepted or rejected', async () => {
   )
 })
 
-test('a group without acknowledgements lags by the records that it will receive', async () => {
+fullTest('a group without acknowledgements lags by the records that it will receive', async () => {
   await kafka.produce('work', 'a', 'b')
   for (const [group, left] of Object.entries({ early: 2, workers: 0 })) {
     const worker = await join(`of-${group}`, { group, work: () => null })
@@ -93,7 +93,7 @@ fullTest('a member that survives a reset receives the records sent after it', as
   }
 })
 
-sampledTest(2).each([
+fullTest.each([
   ['at once', false],
   ['with its next fetch', true],
 ])('a member can acknowledge a record %s after a reset has removed it', async (_, saysLater) => {
@@ -145,7 +145,7 @@ test('redelivers an unacknowledged record to another member after the clock adva
   expect([keeper.taken, helper.taken]).toEqual([['a x1'], ['a x2', 'a x3']])
 })
 
-test('advancing the clock expires members, which then rejoin', async () => {
+fullTest('advancing the clock expires members, which then rejoin', async () => {
   const { taken } = await join('sleeper')
   await kafka.waitForGroup('workers')
   const joins = () =>
@@ -159,7 +159,7 @@ test('advancing the clock expires members, which then rejoin', async () => {
   expect(taken).toEqual(['a x1'])
 })
 
-test('a transaction marker is not lag of a group whose members have left', async () => {
+fullTest('a transaction marker is not lag of a group whose members have left', async () => {
   const worker = await join('one', { topics: ['job'] })
   await kafka.waitForGroup('workers')
   await kafka.produce('job', 'first')

@@ -8,6 +8,7 @@ import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import { untilAllUpToDate, untilReading } from '../../../src/testing/groups/group-waits.ts'
 import { useKafka } from '../../../src/testing/vitest.ts'
 import { application, PATIENT } from '../reset/application.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const BRIEFLY = { timeoutMs: 300 }
 const NO_RESTART = { retries: 0, restartOnFailure: async () => false }
@@ -27,7 +28,7 @@ async function readOne({ connected }, groupId: string, work = async () => {}, to
 
 const crash = () => Promise.reject(new Error('bug'))
 
-test('waits for a crashed group, also beside one with the same client ID', async () => {
+fullTest('waits for a crashed group, also beside one with the same client ID', async () => {
   const app = await application()
   const { kafka } = app
   await app.consume('audit')
@@ -166,7 +167,7 @@ test('a wait for members continues between the rounds of a cooperative rebalance
   expect(await untilReading(group, { timeoutMs: 0 }, 2)).toContain('fetching from orders-1.')
 })
 
-test('a wait for a named group also waits while its application is active', async () => {
+fullTest('a wait for a named group also waits while its application is active', async () => {
   const { kafka, consume } = await application()
   const { activity } = fixtureOf(kafka).cluster.running().instruments.traffic
   await consume('billing')

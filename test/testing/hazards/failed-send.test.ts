@@ -3,7 +3,7 @@ import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { startKafka, type TestKafka } from '../../../src/testing/index.ts'
 import { closeAll, eventually, onClose, startConsumer, startSender, valuesIn } from './clients.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 let kafka: TestKafka
 
@@ -62,7 +62,7 @@ describe('failed-send', () => {
     },
   )
 
-  test.each([
+  sampledTest(2).each([
     ['bill', 'resent'],
     ['bill, second attempt', 'undecided'],
   ])('does not count transaction markers as inputs: "%s" is %s', async (retry, expected) => {
@@ -272,7 +272,7 @@ describe('failed-send', () => {
     expect(hazard.fired).toBe(0)
   })
 
-  test("does not reject a test's input for a second group", async () => {
+  fullTest("does not reject a test's input for a second group", async () => {
     const hazard = kafka.hazards.add('failed-send')
     const send = await startSender(kafka)
     const app = await startConsumer(kafka, { commit: false })

@@ -6,6 +6,7 @@ import { libraryOf } from '../../../src/net/client-software.ts'
 import { describeEvent } from '../../../src/testing/hazards/wording.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { codecs } from '../../support/batches.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { closeAll, connect, eventually, onClose, recordOf, valuesIn } from './clients.ts'
 
 let kafka
@@ -69,7 +70,7 @@ test('each idempotent producer loses one response and writes every record once',
   ])
 })
 
-test('reports a record without a key that kafkajs retries on another partition', async () => {
+fullTest('reports a record without a key that kafkajs retries on another partition', async () => {
   await kafka.createTopic('wide', { partitions: 3 })
   const hazard = kafka.hazards.add('lost-ack')
   const send = await kafkajs({ idempotent: true, maxInFlightRequests: 1 }, 5, 'wide')
@@ -130,7 +131,7 @@ test('a reset waits for the retry, so that it does not reach the next test', asy
   expect(hazard.events).toMatchObject([{ outcome: 'written-twice' }])
 })
 
-test('a reset also waits for the retry after the hazard was removed', async () => {
+fullTest('a reset also waits for the retry after the hazard was removed', async () => {
   const hazard = kafka.hazards.add('lost-ack')
   const sending = (await kafkajs({ retry: { initialRetryTime: 200 } }))('a')
   await eventually(() => hazard.fired === 1)

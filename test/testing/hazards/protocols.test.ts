@@ -118,18 +118,21 @@ describe('with one broker', () => {
     }
   }
 
-  test.each(['classic', 'consumer'])('redeliver removes a static %s member', async (protocol) => {
-    const hazard = kafka.hazards.add('redeliver')
-    await kafka.produce('orders', 'a', 'b')
-    const { join, commit, fetch } = await staticMember(protocol)
-    expect((await fetch(0)).records).toEqual(['a@0'])
-    expect(await commit(1)).toBe('UNKNOWN_MEMBER_ID')
-    expect((await fetch(1)).records).toEqual([])
-    await join()
-    expect((await fetch(0)).records).toEqual(['a@0', 'b@1'])
-    expect(await commit(2)).toBe('NONE')
-    expect(hazard.events).toMatchObject([{ outcome: 'redelivered' }])
-  })
+  sampledTest(2).each(['classic', 'consumer'])(
+    'redeliver removes a static %s member',
+    async (protocol) => {
+      const hazard = kafka.hazards.add('redeliver')
+      await kafka.produce('orders', 'a', 'b')
+      const { join, commit, fetch } = await staticMember(protocol)
+      expect((await fetch(0)).records).toEqual(['a@0'])
+      expect(await commit(1)).toBe('UNKNOWN_MEMBER_ID')
+      expect((await fetch(1)).records).toEqual([])
+      await join()
+      expect((await fetch(0)).records).toEqual(['a@0', 'b@1'])
+      expect(await commit(2)).toBe('NONE')
+      expect(hazard.events).toMatchObject([{ outcome: 'redelivered' }])
+    },
+  )
 
   test('a removed member that still fetches is not mistaken for manual assignment', async () => {
     const hazard = kafka.hazards.add('redeliver')
@@ -184,29 +187,32 @@ describe('with one broker', () => {
     expect(await next(3)).toEqual(['a@0', 'b@1', 'c@2'])
   })
 
-  test('a share group gets inserted batches, and is not tried by redeliver or skew', async () => {
-    const about = { group: 'workers', memberId: 'one', topics: ['wide'] }
-    const worker = new ShareWorker(await connect(kafka), about)
-    onClose(() => worker.leave())
-    await kafka.waitForGroup('workers')
-    const [redeliver, skew, gaps, duplicates] = ['redeliver', 'skew', 'gaps', 'duplicates'].map(
-      (kind) => kafka.hazards.add(kind, { topic: 'wide', group: 'workers' }),
-    )
-    for (const value of ['a', 'b']) await kafka.produce('wide', { partition: 0, value })
-    await kafka.waitForNoLag('workers')
-    // This worker, unlike a real client, also takes transaction markers.
-    expect(worker.taken.filter((text) => /^[ab]/.test(text))).toEqual([
-      'a x1',
-      'a x1',
-      'b x1',
-      'b x1',
-    ])
-    expect(gaps.fired).toBeGreaterThan(0)
-    expect(duplicates.events).toMatchObject([{ group: 'workers' }, { group: 'workers' }])
-    for (const hazard of [redeliver, skew]) {
-      expect(hazard).toMatchObject({ fired: 0, skipped: [{ reason: 'share-group' }] })
-    }
-  })
+  fullTest(
+    'a share group gets inserted batches, and is not tried by redeliver or skew',
+    async () => {
+      const about = { group: 'workers', memberId: 'one', topics: ['wide'] }
+      const worker = new ShareWorker(await connect(kafka), about)
+      onClose(() => worker.leave())
+      await kafka.waitForGroup('workers')
+      const [redeliver, skew, gaps, duplicates] = ['redeliver', 'skew', 'gaps', 'duplicates'].map(
+        (kind) => kafka.hazards.add(kind, { topic: 'wide', group: 'workers' }),
+      )
+      for (const value of ['a', 'b']) await kafka.produce('wide', { partition: 0, value })
+      await kafka.waitForNoLag('workers')
+      // This worker, unlike a real client, also takes transaction markers.
+      expect(worker.taken.filter((text) => /^[ab]/.test(text))).toEqual([
+        'a x1',
+        'a x1',
+        'b x1',
+        'b x1',
+      ])
+      expect(gaps.fired).toBeGreaterThan(0)
+      expect(duplicates.events).toMatchObject([{ group: 'workers' }, { group: 'workers' }])
+      for (const hazard of [redeliver, skew]) {
+        expect(hazard).toMatchObject({ fired: 0, skipped: [{ reason: 'share-group' }] })
+      }
+    },
+  )
 
   test('a streams group gets gaps, and is not tried by redeliver', async () => {
     const client = await connect(kafka, 'streams')

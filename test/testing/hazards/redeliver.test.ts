@@ -36,25 +36,28 @@ beforeEach(() => kafka.reset())
 afterEach(closeAll)
 afterAll(() => kafka.stop())
 
-test('rejects the commit that a removed member repeats without its ID, as aiokafka does', async () => {
-  const hazard = kafka.hazards.add('redeliver')
-  await kafka.produce('orders', 'a', 'b')
-  const calls = vi.spyOn(Link.prototype, 'call')
-  onClose(async () => calls.mockRestore())
-  const responses = []
-  const commitAnonymously = async () => {
-    const at = calls.mock.calls.findLastIndex(([{ api }]) => api.name === OffsetCommit.name)
-    const [call] = calls.mock.calls[at]!
-    const draft = { ...call.draft, memberId: '', generationIdOrMemberEpoch: -1 }
-    responses.push(await (calls.mock.contexts[at] as Link).call({ ...call, draft }))
-  }
-  const commit = (consumer) => consumer.commit().catch(commitAnonymously)
-  const { values } = await startConsumer(kafka, { commit })
-  await kafka.waitForNoLag('billing')
-  expect([values, hazard.events[0].outcome]).toEqual([['a', 'a', 'b'], 'redelivered'])
-  // Apache Kafka returns UNKNOWN_MEMBER_ID for such a commit if the group has another member.
-  expect(responses).toMatchObject([{ topics: [{ partitions: [{ errorCode: 25 }] }] }])
-})
+fullTest(
+  'rejects the commit that a removed member repeats without its ID, as aiokafka does',
+  async () => {
+    const hazard = kafka.hazards.add('redeliver')
+    await kafka.produce('orders', 'a', 'b')
+    const calls = vi.spyOn(Link.prototype, 'call')
+    onClose(async () => calls.mockRestore())
+    const responses = []
+    const commitAnonymously = async () => {
+      const at = calls.mock.calls.findLastIndex(([{ api }]) => api.name === OffsetCommit.name)
+      const [call] = calls.mock.calls[at]!
+      const draft = { ...call.draft, memberId: '', generationIdOrMemberEpoch: -1 }
+      responses.push(await (calls.mock.contexts[at] as Link).call({ ...call, draft }))
+    }
+    const commit = (consumer) => consumer.commit().catch(commitAnonymously)
+    const { values } = await startConsumer(kafka, { commit })
+    await kafka.waitForNoLag('billing')
+    expect([values, hazard.events[0].outcome]).toEqual([['a', 'a', 'b'], 'redelivered'])
+    // Apache Kafka returns UNKNOWN_MEMBER_ID for such a commit if the group has another member.
+    expect(responses).toMatchObject([{ topics: [{ partitions: [{ errorCode: 25 }] }] }])
+  },
+)
 
 test('notes a commit that omits the redelivered record, until one includes it', async () => {
   const hazard = kafka.hazards.add('redeliver')
@@ -103,7 +106,7 @@ describe.each([
     ])
   })
 
-  test('removes a member that does not commit at a heartbeat', async () => {
+  fullTest('removes a member that does not commit at a heartbeat', async () => {
     const hazard = kafka.hazards.add('redeliver')
     await kafka.produce('orders', 'a', 'b')
     const { values } = await startConsumer(kafka, { protocol, commit: false })
@@ -112,7 +115,7 @@ describe.each([
     expect(hazard.events[0].commitError).toBeUndefined()
   })
 
-  test('loses no record of a group that resets to latest and has not committed', async () => {
+  fullTest('loses no record of a group that resets to latest and has not committed', async () => {
     await kafka.produce('wide', { partition: 0, value: 'old' }, { partition: 1, value: 'old' })
     const options = { protocol, topics: ['wide'], reset: () => 'latest' as const }
     const { values } = await startConsumer(kafka, options)
@@ -159,7 +162,7 @@ describe.each([
 })
 
 describe('with a group that has no committed offset', () => {
-  test('reports the real end offset to a consumer that has rejoined', async () => {
+  fullTest('reports the real end offset to a consumer that has rejoined', async () => {
     kafka.hazards.add('redeliver')
     await kafka.produce('orders', 'a', 'b', 'c')
     const client = await connect(kafka)
@@ -232,7 +235,7 @@ describe('with a group that has no committed offset', () => {
   )
 })
 
-test('fires once for each group, and starts in the middle of a batch', async () => {
+fullTest('fires once for each group, and starts in the middle of a batch', async () => {
   await kafka.produce('orders', 'a', 'b', 'c')
   const first = await startConsumer(kafka, { commit: false })
   await eventually(() => first.values.length === 3)
@@ -356,7 +359,7 @@ test('reports a consumer that rejoins and keeps its position', async () => {
   ])
 })
 
-test('advises to keep polling if the client rejoins after its loop has died', async () => {
+fullTest('advises to keep polling if the client rejoins after its loop has died', async () => {
   const hazard = kafka.hazards.add('redeliver')
   await kafka.produce('orders', 'a')
   let resume
@@ -438,7 +441,7 @@ fullTest(
   },
 )
 
-test('reports transactional commits without a member ID as not tried', async () => {
+fullTest('reports transactional commits without a member ID as not tried', async () => {
   const hazard = kafka.hazards.add('redeliver')
   const client = await connect(kafka, 'writer')
   const producer = await TransactionalProducer.open({ client, transactionalId: 'anonymous' })
@@ -470,7 +473,7 @@ test('skips aborted records and markers when it chooses the record', async () =>
   expect(hazard.events).toMatchObject([{ offset: 2 }])
 })
 
-sampledTest(2).each([
+sampledTest(4).each([
   [{ spare: ['a?p', 'test-*'] }, 'No consumer received a record, apart from spared clients.'],
   [{ group: 'other' }, 'No consumer of group other received a record.'],
   [{ clientId: 'other' }, 'No consumer with client ID other received a record.'],
@@ -521,7 +524,7 @@ test('does not mistake the last Fetch of a spared member for manual assignment',
   expect(hazard.skipped).toEqual([])
 })
 
-test('does not count a response that ends before the record as its redelivery', async () => {
+fullTest('does not count a response that ends before the record as its redelivery', async () => {
   for (const value of 'abcde') await kafka.produce('orders', value)
   let resume
   const stalled = new Promise((resolve) => (resume = resolve))
@@ -657,7 +660,7 @@ fullTest('a reset also waits for the removed member after the hazard was removed
   expect(values).toEqual(['a', 'next'])
 })
 
-test('removing the hazard loses no records of a consumer that resets to the end', async () => {
+fullTest('removing the hazard loses no records of a consumer that resets to the end', async () => {
   const hazard = kafka.hazards.add('redeliver')
   const commit = (consumer) => consumer.commit().catch(() => hazard.remove())
   const { values } = await startConsumer(kafka, { commit, reset: () => 'latest' })

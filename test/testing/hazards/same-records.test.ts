@@ -7,6 +7,7 @@ import { Producer } from '../../../src/client/index.ts'
 import { HAZARD_KINDS } from '../../../src/testing/hazards/hazard.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { until } from '../../../src/testing/waits/waits.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { closeAll, connect, eventually, onClose, recordOf, startConsumer } from './clients.ts'
 
@@ -114,7 +115,7 @@ async function check(kind, seed: number): Promise<void> {
   )
 }
 
-describe.each(['none', ...HAZARD_KINDS])('with the hazard %s', (kind) => {
+describe.each(sampleAt([1, 2, 3], ['none', ...HAZARD_KINDS]))('with the hazard %s', (kind) => {
   test.each(seedsOf(1, kind === 'redeliver' ? 6 : 2))(
     'every group receives exactly its records (seed %i)',
     (seed) => check(kind, seed),

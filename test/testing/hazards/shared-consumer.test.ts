@@ -16,7 +16,7 @@ import {
   startSender,
   valuesIn,
 } from './clients.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 afterEach(closeAll)
 
@@ -71,7 +71,7 @@ test('redelivers once in each test', async () => {
   expect(values.join('')).toBe('aabccd')
 })
 
-test("tries a test whose input arrives before the previous test's record is back", async () => {
+fullTest("tries a test whose input arrives before the previous test's record is back", async () => {
   const { kafka, startTest, hazard } = await startRound()
   await kafka.produce('orders', 'a')
   let isSent = false
@@ -121,19 +121,23 @@ sampledTest(3).each<[string, (order: string, count: number) => string[], string[
   expect(await valuesIn(kafka, 'bills')).toEqual(expected)
 })
 
-test('hides the copy if a retried commit succeeds before the record arrives again', async () => {
-  const { kafka, hazard } = await startRound()
-  await kafka.produce('orders', 'a', 'b')
-  const onAssigned = async () => {
-    if (hazard.fired > 0) await app.consumer.commit([{ topic: 'orders', partition: 0, offset: 1 }])
-  }
-  const app = await startRelay(kafka, (order) => [order], { onAssigned })
-  await kafka.waitForNoLag('billing')
-  expect(app.values).toEqual(['a', 'a', 'b'])
-  expect(await valuesIn(kafka, 'bills')).toEqual(['a', 'b'])
-})
+fullTest(
+  'hides the copy if a retried commit succeeds before the record arrives again',
+  async () => {
+    const { kafka, hazard } = await startRound()
+    await kafka.produce('orders', 'a', 'b')
+    const onAssigned = async () => {
+      if (hazard.fired > 0)
+        await app.consumer.commit([{ topic: 'orders', partition: 0, offset: 1 }])
+    }
+    const app = await startRelay(kafka, (order) => [order], { onAssigned })
+    await kafka.waitForNoLag('billing')
+    expect(app.values).toEqual(['a', 'a', 'b'])
+    expect(await valuesIn(kafka, 'bills')).toEqual(['a', 'b'])
+  },
+)
 
-test('tells outputs apart by the IDs of their inputs', async () => {
+fullTest('tells outputs apart by the IDs of their inputs', async () => {
   const { kafka } = await startRound()
   await kafka.produce('orders', '10000001', '10000002')
   const { values } = await startRelay(kafka, (order, count) => (count === 2 ? [] : [order]))
@@ -142,7 +146,7 @@ test('tells outputs apart by the IDs of their inputs', async () => {
   expect(await valuesIn(kafka, 'bills')).toEqual(['10000001', '10000002'])
 })
 
-test('tries a group that has paused an empty partition', async () => {
+fullTest('tries a group that has paused an empty partition', async () => {
   const { kafka, hazard } = await startRound()
   await listOffsets(await connect(kafka), 'bills', [0], LATEST)
   await kafka.produce('orders', 'a')
@@ -170,7 +174,7 @@ test('skew does not take successive consumers with one client ID for one consume
   expect(hazard.fired).toBe(0)
 })
 
-sampledTest(2).each(['app', 'next'])(
+fullTest.each(['app', 'next'])(
   "notes when the next test's client %s gets the record",
   async (clientId) => {
     const { kafka, startTest, hazard } = await startRound()

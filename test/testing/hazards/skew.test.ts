@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { startKafka } from '../../../src/testing/index.ts'
 import { closeAll, connect, eventually, fetchBatches, startConsumer } from './clients.ts'
-import { fullTest, sampledTest } from '../../support/full-test.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { captureWarnings } from '../capture-warnings.ts'
 
 let kafka
@@ -16,7 +16,7 @@ afterAll(() => kafka.stop())
 
 const endDelay = () => kafka.clock.advance('1s', { sessions: true })
 
-sampledTest(2).each([
+fullTest.each([
   [{}, 0],
   [{ hide: 'odd' }, 1],
 ])('with %j, the other partition overtakes partition %i', async (options, hidden) => {

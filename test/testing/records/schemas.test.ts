@@ -4,7 +4,7 @@ import { Clusters } from '../../../src/testing/control-port/clusters.ts'
 import { openControlPort } from '../../../src/testing/control-port/control-port.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { remoteKafka } from '../../../src/testing/remote.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 const seed = 'test/testing/records/schemas'
 const id = 2n ** 63n - 1n
@@ -110,7 +110,7 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     expect((await kafka.waitFor('counts', ({ key }) => key === '7')).decodedKey()).toBe(7)
   })
 
-  test.each([
+  sampledTest(3).each([
     ['avro', 'feffffffffffffffff0104ff00'],
     ['protobuf', '0008ffffffffffffffff7f1202ff00'],
     ['json', Buffer.from(`{"id":${id},"code":"/wA="}`).toString('hex')],
@@ -152,7 +152,7 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     await expect(kafka.produce('orders', old)).rejects.toThrow('Cannot encode the value')
   })
 
-  test.each([
+  sampledTest(4).each([
     ['avro', /value of record 2 with subject avro\. .*\bid\b/],
     ['missing', /subject does not exist.*seed/],
     ['order.avsc', /The registry has these subjects: avro, json, payment, protobuf\./],

@@ -31,7 +31,7 @@ sampledTest(2).each([1, 3])(
   },
 )
 
-test('an admin client with the same client ID gets the true end offset', async () => {
+fullTest('an admin client with the same client ID gets the true end offset', async () => {
   const { kafka, consume, connected } = await application()
   const admin = await connected('admin')
   await consume('billing')
@@ -73,17 +73,20 @@ fullTest('restores leaders, configuration and deleted topics', async () => {
   }
 })
 
-test.each(['hang', { delay: '1h' }] as const)('ends the effect of the fault %j', async (then) => {
-  const { kafka, consume } = await application()
-  const handled = await consume('billing')
-  const fault = kafka.faults.add({ api: 'Fetch', then })
-  await stepUntil(() => fault.fired > 0)
-  await kafka.reset()
-  await kafka.produce('orders', 'a')
-  // kafkajs would give up on the request after 35 seconds.
-  await kafka.waitForNoLag('billing', { timeoutMs: 25_000 })
-  expect(handled).toEqual(['a'])
-})
+sampledTest(2).each(['hang', { delay: '1h' }] as const)(
+  'ends the effect of the fault %j',
+  async (then) => {
+    const { kafka, consume } = await application()
+    const handled = await consume('billing')
+    const fault = kafka.faults.add({ api: 'Fetch', then })
+    await stepUntil(() => fault.fired > 0)
+    await kafka.reset()
+    await kafka.produce('orders', 'a')
+    // kafkajs would give up on the request after 35 seconds.
+    await kafka.waitForNoLag('billing', { timeoutMs: 25_000 })
+    expect(handled).toEqual(['a'])
+  },
+)
 
 fullTest('names a group that does not finish, and discards its transactional commit', async () => {
   const { kafka, consume, connected } = await application()
@@ -113,7 +116,7 @@ fullTest('names a group that does not finish, and discards its transactional com
   await kafka.waitForNoLag('billing', PATIENT)
 })
 
-sampledTest(2).each(['commit', 'abort'])(
+fullTest.each(['commit', 'abort'])(
   'a transaction can %s after a reset, without a trace',
   async (end) => {
     const { kafka, connected, contents, warnings } = await application()
@@ -149,26 +152,29 @@ test('removes a static member that has closed', async () => {
   await expect(kafka.lag('billing', { timeoutMs: 0 })).rejects.toThrow('There are no groups')
 })
 
-test('waitForNoLag() waits for a chain of groups, and names the one that is behind', async () => {
-  const { kafka, consume, connected } = await application()
-  await kafka.waitForNoLag()
-  const producer = await connected('producer')
-  const gates = []
-  const work = () => new Promise<void>((resolve) => gates.push(resolve))
-  const shipped = await consume('shipping', { topic: 'invoices', work })
-  await consume('billing', {
-    work: ({ value }) => producer.send({ topic: 'invoices', messages: [{ value }] }),
-  })
-  await kafka.produce('orders', 'a')
-  const finished = kafka.waitForNoLag(PATIENT).then(() => [...shipped])
-  await kafka.waitForNoLag('billing', PATIENT)
-  await expect(kafka.waitForNoLag({ timeoutMs: 50 })).rejects.toThrow(
-    'group shipping still has lag',
-  )
-  await stepUntil(() => gates.length === 1)
-  gates[0]()
-  expect(await finished).toEqual(['a'])
-})
+fullTest(
+  'waitForNoLag() waits for a chain of groups, and names the one that is behind',
+  async () => {
+    const { kafka, consume, connected } = await application()
+    await kafka.waitForNoLag()
+    const producer = await connected('producer')
+    const gates = []
+    const work = () => new Promise<void>((resolve) => gates.push(resolve))
+    const shipped = await consume('shipping', { topic: 'invoices', work })
+    await consume('billing', {
+      work: ({ value }) => producer.send({ topic: 'invoices', messages: [{ value }] }),
+    })
+    await kafka.produce('orders', 'a')
+    const finished = kafka.waitForNoLag(PATIENT).then(() => [...shipped])
+    await kafka.waitForNoLag('billing', PATIENT)
+    await expect(kafka.waitForNoLag({ timeoutMs: 50 })).rejects.toThrow(
+      'group shipping still has lag',
+    )
+    await stepUntil(() => gates.length === 1)
+    gates[0]()
+    expect(await finished).toEqual(['a'])
+  },
+)
 
 test('a Fetch rule affects a waiting fetch, and only the group that it names', async () => {
   const { kafka, consume } = await application()

@@ -59,7 +59,7 @@ sampledTest(2).each([1, 3])(
   },
 )
 
-test.each([true, false])(
+sampledTest(2).each([true, false])(
   'a running consumer does not repeat saved records (fromBeginning: %s)',
   async (fromBeginning) => {
     const { kafka, consume, contents } = await application()

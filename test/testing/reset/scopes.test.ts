@@ -4,6 +4,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { runsOf } from '../../support/seeds.ts'
 import { commitOffset } from '../commit-offset.ts'
 import { application } from './application.ts'
@@ -55,7 +56,7 @@ test('each test sees the set-ups of its open scopes, in the order in which they 
   )
 })
 
-test("a late set-up adds its offsets, settings and schemas, but not the module's", async () => {
+fullTest("a late set-up adds its offsets, settings and schemas, but not the module's", async () => {
   const { kafka, fixture, setUp, startTest, connected } = await started({ schemaRegistry: true })
   const admin = await connected('admin')
   const register = (subject: string) =>
@@ -155,19 +156,22 @@ test('a saved state lasts as long as the scope that it names', async () => {
   expect(await contents('orders')).toEqual(['0:saved'])
 })
 
-test('a test without a reset keeps the outage of its set-up, and so do later tests', async () => {
-  const { kafka, fixture, setUp, startTest, contents } = await started()
-  await setUp('module')
-  await kafka.produce('orders', 'a')
-  await kafka.stopBroker(1)
-  for (const start of [
-    () => fixture.enter({ runner, scopes: ['module'] }),
-    () => startTest('module'),
-  ]) {
-    await start()
-    await expect(contents('orders')).rejects.toThrow('the only broker is stopped')
-    await kafka.restartBroker(1)
-    expect(await contents('orders')).toEqual(['0:a'])
-    await kafka.produce('orders', 'b')
-  }
-})
+fullTest(
+  'a test without a reset keeps the outage of its set-up, and so do later tests',
+  async () => {
+    const { kafka, fixture, setUp, startTest, contents } = await started()
+    await setUp('module')
+    await kafka.produce('orders', 'a')
+    await kafka.stopBroker(1)
+    for (const start of [
+      () => fixture.enter({ runner, scopes: ['module'] }),
+      () => startTest('module'),
+    ]) {
+      await start()
+      await expect(contents('orders')).rejects.toThrow('the only broker is stopped')
+      await kafka.restartBroker(1)
+      expect(await contents('orders')).toEqual(['0:a'])
+      await kafka.produce('orders', 'b')
+    }
+  },
+)

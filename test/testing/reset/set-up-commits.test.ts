@@ -45,7 +45,7 @@ sampledTest(4).each([
   expect(handled).toEqual(['x', 'y', 'a', 'b'])
 })
 
-test('the records that a consumer at `latest` has skipped are no lag', async () => {
+fullTest('the records that a consumer at `latest` has skipped are no lag', async () => {
   const { run, handle, lag } = await manualSuite({ fromBeginning: false, before: ['skipped'] })
   for (const value of ['a', 'b']) {
     await run(async () => {
@@ -56,7 +56,7 @@ test('the records that a consumer at `latest` has skipped are no lag', async () 
   }
 })
 
-sampledTest(3).each(['at once', "with the test's record", 'after the next reset'])(
+fullTest.each(['at once', "with the test's record", 'after the next reset'])(
   'a commit that follows the set-up %s joins its state',
   async (when) => {
     const { run, handled, commit, handle, lag } = await manualSuite()
@@ -76,7 +76,7 @@ sampledTest(3).each(['at once', "with the test's record", 'after the next reset'
   },
 )
 
-test('a late commit does not undo a commit of the present test', async () => {
+fullTest('a late commit does not undo a commit of the present test', async () => {
   const { run, commit, handle, lag } = await manualSuite()
   await handle('set-up')
   await run(async () => {

@@ -82,25 +82,28 @@ sampledTest(2).each([1, 3])(
   },
 )
 
-test("a running consumer handles the set-up's record once, and a new one in each test", async () => {
-  const { kafka, run, consume, connected } = await suite(TOPICS)
-  const handled = await consume('billing', { fromBeginning: true })
-  await kafka.produce('orders', 'set-up')
-  for (const value of ['a', 'b']) {
-    await run(async () => {
-      await kafka.produce('orders', value)
-      await kafka.waitForNoLag('billing', PATIENT)
-      const committed = await (await connected('admin')).fetchOffsets({ groupId: 'audit' })
-      expect(committed).toEqual([])
-      const consumer = await connected('consumer', { groupId: 'audit', maxWaitTimeInMs: 20 })
-      await consumer.subscribe({ topic: 'orders', fromBeginning: true })
-      await consumer.run({ eachMessage: async () => {} })
-      await kafka.waitForNoLag('audit', PATIENT)
-      await consumer.disconnect()
-    })
-  }
-  expect(handled).toEqual(['set-up', 'a', 'b'])
-})
+fullTest(
+  "a running consumer handles the set-up's record once, and a new one in each test",
+  async () => {
+    const { kafka, run, consume, connected } = await suite(TOPICS)
+    const handled = await consume('billing', { fromBeginning: true })
+    await kafka.produce('orders', 'set-up')
+    for (const value of ['a', 'b']) {
+      await run(async () => {
+        await kafka.produce('orders', value)
+        await kafka.waitForNoLag('billing', PATIENT)
+        const committed = await (await connected('admin')).fetchOffsets({ groupId: 'audit' })
+        expect(committed).toEqual([])
+        const consumer = await connected('consumer', { groupId: 'audit', maxWaitTimeInMs: 20 })
+        await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+        await consumer.run({ eachMessage: async () => {} })
+        await kafka.waitForNoLag('audit', PATIENT)
+        await consumer.disconnect()
+      })
+    }
+    expect(handled).toEqual(['set-up', 'a', 'b'])
+  },
+)
 
 fullTest('the followers have the saved records too, and none of their producers', async () => {
   const { kafka, run, connected, contents } = await suite({ ...TOPICS, brokers: 3 })
@@ -135,7 +138,7 @@ test('restores the metadata of a commit', async () => {
   })
 })
 
-sampledTest(2).each(['keeps running', 'joins in each test'])(
+fullTest.each(['keeps running', 'joins in each test'])(
   'a share group that %s continues after the set-up',
   async (how) => {
     const config = { 'group.share.assignment.interval.ms': '0' }
@@ -227,7 +230,7 @@ test('declareCurrentTopics() empties the topics of the set-up', async () => {
   await run(async () => expect(await contents('prices')).toEqual([]))
 })
 
-test('declareTopics() drops the earlier records of its topics from a set-up', async () => {
+fullTest('declareTopics() drops the earlier records of its topics from a set-up', async () => {
   const { kafka, run, consume, contents } = await suite(TOPICS)
   const handled = await consume('billing')
   for (const topic of ['orders', 'invoices', 'events']) await kafka.produce(topic, 'before')

@@ -38,7 +38,7 @@ fullTest('a handler that is blocked on purpose fails only one reset', async () =
   await run()
 })
 
-test('a paused consumer fails no reset, although it does not fetch', async () => {
+fullTest('a paused consumer fails no reset, although it does not fetch', async () => {
   const { kafka, run, connected } = await suite(TOPICS)
   const consumer = await connected('consumer', {
     groupId: 'billing',

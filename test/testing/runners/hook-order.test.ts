@@ -98,7 +98,7 @@ fullTest('each top-level fixture of node:test keeps the set-up of a block', () =
   expect(status, output).toBe(0)
 })
 
-test('explains that node:test ends a file after an awaited test', () => {
+fullTest('explains that node:test ends a file after an awaited test', () => {
   const { output } = runInNode(`const kafka = useKafka()
     const ended = new Promise((resolve) => after(() => void setImmediate(resolve)))
     await it('first', () => {})

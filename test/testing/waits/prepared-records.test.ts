@@ -45,7 +45,7 @@ const after = (save) => async (parts) => {
 }
 
 describe.each(['in-process', 'remote'])('%s', (kind) => {
-  sampledTest(5).each([
+  sampledTest(15).each([
     ['a reset', {}, reset],
     ['a reset of three brokers', { brokers: 3 }, reset],
     ['saveState()', {}, after((kafka) => kafka.saveState())],

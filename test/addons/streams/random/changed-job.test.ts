@@ -49,7 +49,7 @@ const CHANGES: Record<string, RegExp> = {
 
 const RESETS = ['reset the input', 'reset all topics', 'delete the group', SKIP]
 
-test.each(seedsOf(1, 128, 4))('a changed job is right or rejected, with seed %i', (seed) => {
+test.each(seedsOf(1, 128, 2))('a changed job is right or rejected, with seed %i', (seed) => {
   const random = seededRandom(seed)
   const changes = [Object.keys(CHANGES)[seed % Object.keys(CHANGES).length]!]
   if (!changes[0]!.startsWith('add partitions') && randomBelow(random, 2) === 0)
@@ -58,7 +58,7 @@ test.each(seedsOf(1, 128, 4))('a changed job is right or rejected, with seed %i'
 })
 
 // The input is in timestamp order, apart from a future event, so no window may lose a record.
-test.each(seedsOf(1, 64, 2))(
+test.each(seedsOf(1, 64, 1))(
   'an unchanged job without a grace period is right, with seed %i',
   (seed) => playHistory(seededRandom(seed), [], { graceMs: 0 }),
 )

@@ -46,7 +46,7 @@ function remediesIn(message: string) {
   return { named, narrowed }
 }
 
-test.each(seedsOf(1, 64))('with seed %i, no retry is left out in silence', async (seed) => {
+test.each(seedsOf(1, 64, 3))('with seed %i, no retry is left out in silence', async (seed) => {
   const random = seededRandom(seed)
   const pick = <T>(options: readonly T[]): T => options[randomBelow(random, options.length)]!
   const shape = {

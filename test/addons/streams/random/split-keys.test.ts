@@ -177,6 +177,6 @@ async function playHistory(random: Random, kind: keyof typeof JOBS) {
 
 const KINDS = Object.keys(JOBS) as (keyof typeof JOBS)[]
 
-test.each(seedsOf(1, 192, 6))('a job stops exactly if its keys are split, with seed %i', (seed) =>
+test.each(seedsOf(1, 192, 3))('a job stops exactly if its keys are split, with seed %i', (seed) =>
   playHistory(seededRandom(seed), KINDS[seed % KINDS.length]!),
 )

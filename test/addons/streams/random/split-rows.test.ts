@@ -114,7 +114,7 @@ async function play(random: Random, kind: (typeof KINDS)[number]) {
   return { lookups, failures: stage.failures, history }
 }
 
-test.each(seedsOf(1, 120, 4))('a lookup uses the newest row, with seed %i', async (seed) => {
+test.each(seedsOf(1, 120, 2))('a lookup uses the newest row, with seed %i', async (seed) => {
   const kind = KINDS[seed % KINDS.length]!
   const { lookups, failures, history } = await play(seededRandom(seed), kind)
   const results = lookups.map(({ result }) => result)

@@ -173,7 +173,7 @@ test('a streams group can be deleted when its offset precedes its group records'
   expect(bench.now('list', { statesFilter: [], typesFilter: [] })).toEqual([])
 })
 
-sampledTest(2).each(KINDS)('a %s group loads with the right type and can be deleted', (kind) => {
+sampledTest(6).each(KINDS)('a %s group loads with the right type and can be deleted', (kind) => {
   const bench = new ShardHarness()
   // The group rewrites its records after the offset, as it does at each new epoch.
   for (const [text, log] of logsOf(kind, RECORDS[kind])) {
@@ -183,7 +183,7 @@ sampledTest(2).each(KINDS)('a %s group loads with the right type and can be dele
   }
 })
 
-sampledTest(2).each(KINDS)(
+sampledTest(6).each(KINDS)(
   'a %s group expires with its offsets, if it can have offsets',
   (kind) => {
     const bench = new ShardHarness({ 'offsets.retention.check.interval.ms': 100 })
