@@ -66,8 +66,8 @@ test('names each failure of a harness, and reports a harness that only crashes',
 })
 
 test('an accepted difference needs a new upgrade step, and must still occur', () => {
-  const changelog = '## 2.0\n\n### New\n\n- **Bold.** Text\n\n## 1.0\n\n### Old\n'
-  const accepted = { New: ['names: a', 'names: b'], 'Bold.': ['java: c'], Old: [] }
+  const changelog = '## 2.0\n\n### New\n\n- **Two\n  lines.** Text\n\n## 1.0\n\n### Old\n'
+  const accepted = { New: ['names: a', 'names: b'], 'Two lines.': ['java: c'], Old: [] }
   expect(missingHeadings(changelog, '1.0', accepted)).toEqual(['Old'])
   expect(staleEntries('names', ['names: a'], accepted)).toEqual(['names: b'])
 })

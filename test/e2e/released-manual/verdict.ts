@@ -20,7 +20,7 @@ export function staleEntries(part: string, found: readonly string[], accepted: A
  */
 export function missingHeadings(changelog: string, version: string, accepted: Accepted): string[] {
   const [newer] = changelog.split(`\n## ${version}\n`)
-  const found = newer.matchAll(/^#{3,} (.+)$|^- \*\*(.+?)\*\*/gm)
+  const found = newer.replaceAll(/\n +/g, ' ').matchAll(/^#{3,} (.+)$|^- \*\*(.+?)\*\*/gm)
   const headings = Array.from(found, ([, title, bold]) => title ?? bold)
   return Object.keys(accepted).filter((heading) => !headings.includes(heading))
 }
