@@ -251,7 +251,7 @@ const ENCODING_ADVICE =
 function parseUrl(text: string): URL {
   const withScheme = text.includes('://') ? text.trim() : `http://${text.trim()}`
   if (/^https?:/i.test(withScheme) && URL.canParse(withScheme)) return new URL(withScheme)
-  const advice = withScheme.includes('@') ? ` ${ENCODING_ADVICE}` : ''
+  const advice = /^https?:.*@/i.test(withScheme) ? ` ${ENCODING_ADVICE}` : ''
   throw new RegistryError(
     `Invalid schema registry URL: expected a URL such as http://localhost:8081.${advice}`,
     400,
